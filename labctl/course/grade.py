@@ -10,13 +10,14 @@ from functools import partial
 
 from labctl.base import internal_failures
 from labctl.base.paths import lab_paths
-from labctl.base.text import Joined, ProgressCallback, Text
+from labctl.base.text import Joined, MappedText, ProgressCallback, Text
 from labctl.base.threads import ThreadPool
 from labctl.course.causes.explain import explain
 from labctl.course.checks.evaluate import evaluate
 from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, skipped
 from labctl.course.checks.observe import observe
 from labctl.course.checks.quiescence import too_slow, wait_while, why_unsettled
+from labctl.course.checks.quoting import with_braces
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.check_types import Check, Proof
 from labctl.course.files.exercise import Exercise
@@ -30,6 +31,10 @@ STABLE_SECONDS = 150.0
 PARALLEL_CHECKS = 6
 # How often grading is repeated because a node answered too late.
 SLOW_RETRIES = 3
+SHORT_WAIT_SECONDS = 3.0  # the results so far are not worth reporting during a shorter wait
+
+# Receives what the grading waits for, and the results that it has.
+WaitCallback = Callable[[str, list[PointResult]], object]
 
 
 def grade(
@@ -40,6 +45,7 @@ def grade(
     wait: bool = True,
     say: ProgressCallback = lambda _: None,
     warn: Callable[[str], object] = lambda _: None,
+    on_wait: WaitCallback = lambda *_: None,
 ) -> list[PointResult]:
     """Grade an exercise, and return the results of all its checks, in the exercise's order.
 
@@ -50,9 +56,10 @@ def grade(
     wait: while checks fail and the lab is still changing, evaluate them again.
     say: receives each step of the grading; a long one is repeated as a reminder.
     warn: receives warnings that fail no check by themselves, such as a stray address.
+    on_wait: receives the results so far during a longer wait before the proofs, and again when they change.
     """
     with internal_failures.raising(lab_paths(env.lab.name)), reminding(say) as say_with_reminders:
-        return _grade(env, exercise, say_with_reminders, warn, proofs=proofs, wait=wait)
+        return _grade(env, exercise, say_with_reminders, warn, on_wait, proofs=proofs, wait=wait)
 
 
 def _grade(
@@ -60,6 +67,7 @@ def _grade(
     exercise: Exercise,
     say: ProgressCallback,
     warn: Callable[[str], object],
+    on_wait: WaitCallback,
     *,
     proofs: bool,
     wait: bool,
@@ -73,8 +81,17 @@ def _grade(
     say(Text("inspecting the lab"))
     plain = [check for check in exercise.checks if not isinstance(check, Proof)]
     fresh = proofs  # only a quick check may reuse cached facts and diagnoses
+
+    def report_wait(reason: str, so_far: list[PointResult]) -> None:
+        not_run = [
+            skipped(check, Text("Not run yet.")) for check in exercise.checks if isinstance(check, Proof)
+        ]
+        on_wait(reason, [_for_learner(env, result) for result in (*so_far, *not_run)])
+
     if wait:
-        observed, plain_results = _evaluate_until_stable(env, exercise, plain, say, fresh=fresh)
+        observed, plain_results = _evaluate_until_stable(
+            env, exercise, plain, say, fresh=fresh, on_wait=report_wait
+        )
     else:
         observed, plain_results = _evaluate_once(env, exercise, plain, fresh=fresh)
     logs_since = observed.began if wait else None  # a live grading, which does not wait, reads no logs
@@ -104,6 +121,16 @@ def _grade(
     return [_for_learner(env, result) for result in results]
 
 
+def failing_without_prerequisites(env: ExerciseEnv, exercise: Exercise, checks: Iterable[Check]) -> set[str]:
+    """Evaluate checks whatever those in their `requires` would give, and return the ids of the failed ones.
+
+    Proofs are left out.
+    """
+    plain = [check.model_copy(update={"requires": ()}) for check in checks if not isinstance(check, Proof)]
+    _, results = _evaluate_once(env, exercise, plain, fresh=False)
+    return {result.id for result in results if result.failed}
+
+
 def _run_proof(env: ExerciseEnv, exercise: Exercise, prover: Prover, proof: Proof) -> list[PointResult]:
     """Run a proof. If it fails, observe the lab again to find the cause."""
     began = time.time()
@@ -119,14 +146,18 @@ def _blocked(check: Check, missing: list[str]) -> PointResult:
 
 def _for_learner(env: ExerciseEnv, result: PointResult) -> PointResult:
     """The result with its variables filled in, and its message prefixed with the number of its task."""
-    message = env.fill_text(result.message)
+
+    def filled(text: str) -> Text:
+        return MappedText(env.fill_text(text), with_braces)
+
+    message = filled(result.message)
     return replace(
         result,
         message=Joined("", [f"{result.task}. ", message]) if result.task else message,
         hint=env.fill(result.hint, shell=False),
         expected=env.fill_text(result.expected),
-        found=tuple(map(env.fill_text, result.found)),
-        reports=tuple(map(env.fill_text, result.reports)),
+        found=tuple(map(filled, result.found)),
+        reports=tuple(map(filled, result.reports)),
         lead=env.fill_text(result.lead),
         advice=env.fill_text(result.advice),
     )
@@ -172,7 +203,13 @@ def _evaluate_unless_blocked(
 
 
 def _evaluate_until_stable(
-    env: ExerciseEnv, exercise: Exercise, checks: Sequence[Check], say: ProgressCallback, *, fresh: bool
+    env: ExerciseEnv,
+    exercise: Exercise,
+    checks: Sequence[Check],
+    say: ProgressCallback,
+    *,
+    fresh: bool,
+    on_wait: WaitCallback = lambda *_: None,
 ) -> tuple[ExerciseFacts, list[PointResult]]:
     """Evaluate the checks until all pass or the lab has stopped changing. Returns the last facts and results.
 
@@ -181,13 +218,15 @@ def _evaluate_until_stable(
     observed = ExerciseFacts(env.lab, exercise.nodes, {}, env.units)  # empty until the first evaluation
     results: list[PointResult] = []
     retries = 0
+    began = time.monotonic()
+    reported_failures: set[str] = set()
 
     def reason_to_wait() -> str:
         """Evaluate the checks once more.
 
         Returns the reason to keep waiting, or "" if the results are final.
         """
-        nonlocal observed, results, retries
+        nonlocal observed, results, retries, reported_failures
         observed, results = _evaluate_once(env, exercise, checks, fresh=fresh)
         failed_ids = {result.id for result in results if result.failed}
         failing = [check for check in checks if check.id in failed_ids]
@@ -197,6 +236,9 @@ def _evaluate_until_stable(
         if not reason and retries < SLOW_RETRIES and (slow_nodes := too_slow(observed)):
             retries += 1
             return Text("slow response from {node}", node=", ".join(slow_nodes))
+        if reason and failed_ids != reported_failures and time.monotonic() - began >= SHORT_WAIT_SECONDS:
+            reported_failures = failed_ids
+            on_wait(reason, results)
         return reason
 
     wait_while(env, Text("the lab to become stable"), reason_to_wait, say, limit=STABLE_SECONDS, every=0.3)

@@ -19,7 +19,7 @@ from tests.rig.releases import ROOT
 # No grade depends on these keys. A worked example has a reset of its own, and runs in every pass.
 DESCRIPTIVE = {
     "place", "path", "stage", "minutes", "worked_example", "tasks", "hints", "notes", "debrief", "slide",
-    "links", "look", "task", "graded", "printed", "examples",
+    "links", "look", "quote", "task", "graded", "printed", "examples",
 }  # fmt: skip
 
 

@@ -15,7 +15,7 @@ import pytest
 
 from labctl import Lab
 from labctl.api.course import free_memory
-from labctl.api.course.contract import Clause, Contract, Depth
+from labctl.api.course.contract import Clause, Contract, Depth, tasks_of_near_misses
 from labctl.api.course.session import Course
 from labctl.api.course.tester import ExerciseTester
 from labctl.api.course.testing_results import TestedExercise
@@ -241,7 +241,9 @@ def assert_pass(tester: ExerciseTester, exercise: Exercise, attempts: Attempts) 
 
     def contract(course: Course, fitted: Exercise, baselines: dict[str, Fingerprint]) -> Contract:
         # Fitting an exercise to a small lab validates it, which fails once its near misses are removed.
-        return ExtendedContract(course, with_attempts(fitted, attempts), baselines)
+        extended = ExtendedContract(course, with_attempts(fitted, attempts), baselines)
+        extended.left_to_near_misses = tasks_of_near_misses(fitted)
+        return extended
 
     with patch("labctl.api.course.tester.Contract", contract), deprecations.watched() as warnings:
         result = assert_contract(tester, exercise, depth)

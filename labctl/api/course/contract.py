@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass
 from functools import partial
 from typing import Final, Literal
@@ -19,6 +19,7 @@ from labctl.course.checks.fingerprint import Fingerprint, differences, fingerpri
 from labctl.course.checks.observe import gather_facts
 from labctl.course.files.check_types import Proof
 from labctl.course.files.exercise import AlsoRight, Exercise, NearMiss
+from labctl.course.grade import failing_without_prerequisites
 from labctl.course.harmless import run_harmless_commands
 from labctl.course.steps import run_steps
 
@@ -45,12 +46,18 @@ class Contract:
     """The steps that test one exercise in a lab.
 
     baselines: the lab's fingerprint in each start state, which all exercises of one lab share.
+
+    Attributes:
+    failed_in: by the number of a task, the id of the first step in which the task has failed so far.
+    left_to_near_misses: the tasks that a near miss makes fail, so that they need not fail at the start.
     """
 
     def __init__(self, course: Course, exercise: Exercise, baselines: dict[str, Fingerprint]) -> None:
         self._course = course
         self._exercise = exercise
         self._baselines = baselines
+        self.failed_in: dict[int, str] = {}
+        self.left_to_near_misses = tasks_of_near_misses(exercise)
 
     def clauses(self, depth: Depth) -> Iterator[Clause]:
         """Yield the steps of the exercise's test. Each finds the lab as the previous step has left it.
@@ -78,7 +85,8 @@ class Contract:
             yield from self._alternatives(after="solution")
             for number, miss in enumerate(self._exercise.near_miss, start=1):
                 title = Text("near miss {number}: {why}", number=number, why=miss.why.text)
-                yield Clause(f"near-miss-{number}", title, partial(self._detects, miss))
+                step = f"near-miss-{number}"
+                yield Clause(step, title, partial(self._detects, miss, step))
             yield from self._alternatives(after="start")
         if thorough:
             yield Clause("finish", Text("finishing the exercise"), self._finishes_cleanly)
@@ -105,6 +113,41 @@ class Contract:
         if problems:
             message = Text("The checks that fail at the start are not those of at_start.")
             raise ContractBroken(message, details=Joined("\n", problems))
+        self._note_failed_tasks(expected_to_fail, "at-start")
+        self._every_task_can_fail()
+
+    def _every_task_can_fail(self) -> None:
+        """Raise ContractBroken unless each task fails in the untouched lab, or is left to a near miss.
+
+        A check that was skipped at the start, because it requires a failed one, is evaluated here.
+        """
+        exercise = self._exercise
+
+        def unproven_tasks() -> list[int]:
+            proven = self.left_to_near_misses.union(self.failed_in)
+            return [task for task in range(1, len(exercise.tasks) + 1) if task not in proven]
+
+        candidates = {check.id: check for task in unproven_tasks() for check in exercise.checks_of(task)}
+        if candidates:
+            with connected(self._course.lab) as env:
+                failed = failing_without_prerequisites(env, exercise, candidates.values())
+            self._note_failed_tasks(failed, "at-start")
+        if tasks := ", ".join(map(str, unproven_tasks())):
+            message = Text(
+                "These tasks of {id} never fail in its test: {tasks}.", id=exercise.id, tasks=tasks
+            )
+            self._object(message, [Text("Add a near miss in which one of the task's checks fails.")])
+
+    def _note_failed_tasks(self, failed_checks: Collection[str], step: str) -> None:
+        for task in self._exercise.tasks_decided_by(failed_checks):
+            self.failed_in.setdefault(task, step)
+
+    def _object(self, message: str, details: list[str]) -> None:
+        """Raise ContractBroken for a built-in exercise, and only warn about a teacher's."""
+        is_built_in = self._exercise.directory is None
+        if is_built_in:
+            raise ContractBroken(message, details=Joined("\n", details))
+        self._course.context.warn(Joined(" ", [message, *details]))
 
     def _solves_as_printed(self) -> None:
         """Run the solution, and raise ContractBroken unless exactly its printed steps have run.
@@ -130,10 +173,7 @@ class Contract:
         if not problems:
             return
         message = Text("The printed solution of {id} differs from the one that ran.", id=self._exercise.id)
-        is_built_in = self._exercise.directory is None
-        if is_built_in:
-            raise ContractBroken(message, details=Joined("\n", problems))
-        self._course.context.warn(Joined(" ", [message, *problems]))
+        self._object(message, problems)
 
     def _passes(self, *, proofs: bool) -> None:
         """Grade the lab, and raise ContractBroken if a check fails.
@@ -151,10 +191,11 @@ class Contract:
         self._apply(alternative)
         self._passes(proofs=alternative.proofs)
 
-    def _detects(self, miss: NearMiss) -> None:
+    def _detects(self, miss: NearMiss, step: str) -> None:
         """Make a typical mistake, and raise ContractBroken unless the grading detects it.
 
         The check with the id `miss.fails` must fail, and its message must contain `miss.says`.
+        step: the id of this step of the test.
         """
         self._apply(miss)
         is_proof = any(check.id == miss.fails and isinstance(check, Proof) for check in self._exercise.checks)
@@ -164,6 +205,7 @@ class Contract:
                 Text("Check {check} does not fail with {says!r}.", check=miss.fails, says=miss.says),
                 details=Joined("\n", map(_describe, failed)) if failed else Text("No check fails."),
             )
+        self._note_failed_tasks([miss.fails], step)
 
     def _apply(self, attempt: NearMiss | AlsoRight) -> None:
         """Run the steps of a near miss or an alternative solution, after a restart if it asks for one."""
@@ -203,6 +245,10 @@ class Contract:
             return wait_until(
                 Text("pcsd to start"), fingerprint_if_booted, timeout=Deadline(BOOT_SECONDS, env.engine)
             )
+
+
+def tasks_of_near_misses(exercise: Exercise) -> set[int]:
+    return exercise.tasks_decided_by([miss.fails for miss in exercise.near_miss])
 
 
 def _failures(grade: Grade) -> list[Check]:

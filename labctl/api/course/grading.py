@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from functools import partial
 
 from labctl.api.common import resuming
 from labctl.api.common.exercise_env import connected
 from labctl.api.common.handle import LabHandle
-from labctl.api.course import convert, last_check, marks
+from labctl.api.course import convert, last_check, marks, pending
 from labctl.api.course.results import Grade
 from labctl.api.course.selection import load_record, require_active
 from labctl.base import internal_failures
@@ -59,7 +60,8 @@ def check(lab: LabHandle, exercise: Exercise, *, proofs: bool) -> Grade:
     notes: list[str] = []
     started = progress.of_lab(lab.paths).attempt.started
     with internal_failures.watching(lab.paths) as watch, connected(lab) as env:
-        checks = grade(env, exercise, proofs=proofs, say=lab.context.say, warn=notes.append)
+        on_wait = partial(pending.report, lab.context, env, exercise)
+        checks = grade(env, exercise, proofs=proofs, say=lab.context.say, warn=notes.append, on_wait=on_wait)
         failure_messages = [point.message for point in checks if point.failed]
         constraint_notes = (
             ineffective_constraints_on(env.node(exercise.workplace)) if failure_messages else []

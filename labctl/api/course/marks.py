@@ -23,15 +23,17 @@ def of_checks(env: ExerciseEnv, exercise: Exercise, checks: Sequence[PointResult
     already_shown: set[str] = set()
     for number, task in enumerate(exercise.tasks, start=1):
         task_checks = [check for check in checks if check.task == number]
-        status = _worst_status(task_checks)
+        deciding = _deciding_results(exercise, number, checks)
+        status = _worst_status(deciding)
         state: results.TaskState = "done"
         if status == "failed":
-            # A check with a `cause` fails only as a consequence of another check.
+            # A check with a `cause` fails only as a consequence of another check. The failure of another
+            # task's check is shown there.
             is_wrong = any(check.failed and not check.cause for check in task_checks)
             state = "failed" if is_wrong else "blocked"
         elif status == "skipped":
             # The task is ready if all that is left of it are proofs that a full grading would run.
-            skipped = {check.id for check in task_checks if check.status is CheckStatus.SKIPPED}
+            skipped = {check.id for check in deciding if check.status is CheckStatus.SKIPPED}
             state = "ready" if skipped <= deferred_proofs else "blocked"
         elif status is None and not all_passed:  # a task without checks is done only with the whole exercise
             state = "unchecked"
@@ -48,6 +50,16 @@ def of_checks(env: ExerciseEnv, exercise: Exercise, checks: Sequence[PointResult
         problems=_problems([check for check in checks if check.task is None], already_shown),
         points=[results.Point.model_validate(check, from_attributes=True) for check in checks],
     )
+
+
+def _deciding_results(exercise: Exercise, task: int, checks: Sequence[PointResult]) -> list[PointResult]:
+    """Return the results on which a task's tick depends.
+
+    These are the results of its checks, and of any proof during which one of its checks has failed, e.g. on
+    another node or after a reboot.
+    """
+    ids = {check.id for check in exercise.checks_of(task)}
+    return [check for check in checks if check.id in ids or check.failed_again & ids]
 
 
 def _worst_status(checks: Sequence[PointResult]) -> results.Status | None:

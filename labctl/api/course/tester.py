@@ -13,7 +13,7 @@ from labctl.api.common.handle import LabHandle, operation
 from labctl.api.course import examples
 from labctl.api.course.contract import Clause, Contract, Depth
 from labctl.api.course.session import Course
-from labctl.api.course.testing_results import TestedExercise, TestedStep
+from labctl.api.course.testing_results import TestedExercise, TestedStep, TestedTask
 from labctl.api.logs import logs
 from labctl.api.temporary import TemporaryLab, random_name
 from labctl.base import output_file
@@ -131,12 +131,19 @@ class ExerciseTester:
     @operation
     def test(self, exercise: Exercise, depth: Depth = "solution") -> TestedExercise:
         """Test an exercise in one of its variants. An error of the exercise or the lab is in the result."""
+        contract: Contract | None = None  # it stays None if the exercise cannot run
 
         def clauses(fitted: Exercise) -> list[Clause]:
+            nonlocal contract
             contract = Contract(Course(self._lab, self._directories), fitted, self._fingerprint_by_start)
             return [*self._example_clauses(fitted, record=False), *contract.clauses(depth)]
 
-        return self._run(exercise, clauses)
+        result = self._run(exercise, clauses)
+        if contract is None:
+            return result
+        numbers = range(1, len(exercise.tasks) + 1)
+        tasks = [TestedTask(number=number, failed_in=contract.failed_in.get(number)) for number in numbers]
+        return result.model_copy(update={"tasks": tasks})
 
     @operation
     def record_example(self, exercise: Exercise) -> TestedExercise:

@@ -22,6 +22,13 @@ class TestedStep(Result):
     seconds: float
 
 
+class TestedTask(Result):
+    number: int
+    failed_in: str | None = Field(
+        description="The id of the first step that made the task fail; null if no such step ran."
+    )
+
+
 class TestedExercise(Result):
     """The test of one exercise, or of one of its cases. It ends at the first step that fails."""
 
@@ -35,6 +42,7 @@ class TestedExercise(Result):
     family: str | None = None
     seconds: float = 0.0
     steps: list[TestedStep] = Field(default_factory=list)
+    tasks: list[TestedTask] = Field(default_factory=list)
     journal: str | None = Field(default=None, description="The file with the logs of the lab and its nodes.")
 
     def explanation(self) -> str:

@@ -66,7 +66,8 @@ def check(
     if watch:  # before the spinner starts, which would garble the results
         _watch(session)
     with showing_progress("labctl check", quiet=as_json) as context:
-        graded = session.with_context(on_event=context.on_event)
+        on_event = context.on_event if as_json else course_output.with_results_so_far(context.emit)
+        graded = session.with_context(on_event=on_event)
         grade = graded.check_all() if every else graded.check(proofs=not quick)
     if junit:
         grade.write_junit(junit, session.context.language)

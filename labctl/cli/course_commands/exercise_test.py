@@ -109,3 +109,8 @@ def _print_result(result: TestedExercise) -> None:
     console.labelled(f"{mark} {result.id:24} ", Joined("", [result.message, timing]))
     if result.status == "failed":
         console.labelled("    ", result.explanation())
+    elif result.tasks:
+        steps = [
+            Joined(" ", [f"{task.number}:", task.failed_in or Text("not seen")]) for task in result.tasks
+        ]
+        console.labelled("    ", Text("Step in which each task fails: {steps}", steps=Joined(", ", steps)))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from labctl.base import events
@@ -193,6 +193,27 @@ def grade(result: results.Grade) -> None:
             skipped=result.skipped + waiting,
         )
     )
+
+
+def with_results_so_far(show_other: Callable[[events.Event], None]) -> Callable[[events.Event], None]:
+    """Return a receiver of events that prints what a waiting grading has found, each problem once."""
+    from labctl.api.course.pending import ResultsSoFar
+
+    shown: set[str] = set()
+
+    def show(event: events.Event) -> None:
+        if not isinstance(event, ResultsSoFar):
+            show_other(event)
+            return
+        console.note(event.message)
+        problems_by_label = {f"{task.number}. ": task.problems for task in event.marks.tasks}
+        for label, problems in {**problems_by_label, "": event.marks.problems}.items():
+            for problem in problems:
+                if problem.id not in shown:
+                    shown.add(problem.id)
+                    console.note(Joined("", ["  ", label, Joined("; ", problem.found)]))
+
+    return show
 
 
 def problem_lines(problem: results.Problem) -> list[tuple[str, str]]:

@@ -73,12 +73,14 @@ class PointResult(CheckResult):
     task: the number of its task.  advice: what else the student must do; it is no finding.
     reports: those of its findings that come from the cluster or a log, and name their nodes themselves.
     is_symptom: a resource that is down may explain the failure (labctl.course.causes.resources).
+    failed_again: of a failed proof, the ids of the checks that failed when it repeated them.
     """
 
     task: int | None = None
     reports: tuple[str, ...] = ()
     advice: str = ""
     is_symptom: bool = False
+    failed_again: frozenset[str] = frozenset()
 
 
 def check_result(

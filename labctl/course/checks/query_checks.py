@@ -10,6 +10,7 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.deadline import scaled
 from labctl.base.errors import LabError, TimedOut
+from labctl.base.run import RunResult
 from labctl.base.text import Joined, Text
 from labctl.base.threads import in_parallel
 from labctl.course.checks.evaluator import by_query, cluster_nodes, no_cluster
@@ -21,7 +22,8 @@ from labctl.course.checks.fact_checks import (
     no_answer_finding,
 )
 from labctl.course.checks.port_check import try_port
-from labctl.course.checks.problem import PROBLEM, problem_message
+from labctl.course.checks.problem import PROBLEM, problem_messages
+from labctl.course.checks.quoting import MAX_QUOTE, matching_parts, quoted
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.base_check import BaseCheck
 from labctl.course.files.check_types import (
@@ -38,14 +40,13 @@ from labctl.nodes.probe_client import run_script
 from labctl.pacemaker.cib import xpaths
 from labctl.pacemaker.cib.configuration import read_configuration
 from labctl.pacemaker.cib.effective import effective_cib
-from labctl.pacemaker.cib.nearest import nearest_entries
+from labctl.pacemaker.cib.nearest import absent_entries, nearest_entries, surplus_entries
 from labctl.pacemaker.logs.severity import is_warning, weight
 
 ASK_SECONDS = 15.0
 CONNECT_SECONDS = 5.0  # for ssh's handshake, which is slow between emulated machines
 LAST_COMPARISON = re.compile(r"(?P<rest>.+\])\[@(?P<attribute>[\w-]+)='(?P<value>[^']*)'\]", re.DOTALL)
 IDENTIFYING = ("id", "name", "uname")  # another value means another element, not a wrong one
-MAX_OUTPUT = 300
 MAX_SHOWN_COMMAND = 60
 PAGE_TITLE = re.compile(r"\s*<.*?<title>(?P<title>[^<]*)</title>", re.DOTALL | re.IGNORECASE)
 SSH = (
@@ -162,17 +163,26 @@ def _command_result(env: ExerciseEnv, observed: ExerciseFacts, check: CommandChe
             seconds=seconds,
         )
         return failed(timeout_message, is_symptom=True)
-    if problem := problem_message(answer.stderr):
-        return failed(problem)
-    if check.rc is not None and answer.rc != check.rc:
+    if problems := problem_messages(answer.stderr):
+        return check_result(observed, check, node, problems)
+    has_wrong_rc = check.rc is not None and answer.rc != check.rc
+    if not has_wrong_rc and not any(_output_differs(check, answer.stdout)):
+        return check_result(observed, check, node, [])
+    if check.found is not None:
+        finding = _with_quote(check.found.text, check.quote, answer)
+    elif has_wrong_rc:
         output = answer.stderr.strip() or answer.stdout
-        return failed(
-            _describe_failure(check, command_name, expected_output, output, answer.rc), is_symptom=True
-        )
-    if any(_output_differs(check, answer.stdout)):
+        finding = _describe_failure(check, command_name, expected_output, output, answer.rc)
+    else:
         output = answer.stdout.strip() or answer.stderr  # e.g. crm_resource says there that nothing runs
-        return failed(_describe_failure(check, command_name, expected_output, output, None), is_symptom=True)
-    return check_result(observed, check, node, [])
+        finding = _describe_failure(check, command_name, expected_output, output, None)
+    return failed(finding, is_symptom=True)
+
+
+def _with_quote(finding: str, pattern: str | None, answer: RunResult) -> str:
+    """Return the author's finding, followed by those parts of the command's output that match the pattern."""
+    seen = matching_parts(pattern, f"{answer.stdout}\n{answer.stderr}") if pattern else ""
+    return Text("{finding} (seen: {seen})", finding=finding, seen=seen) if seen else finding
 
 
 def _expected_output(check: CommandCheck) -> str:
@@ -201,8 +211,6 @@ def _describe_failure(
     expected_output: "" if it is not to be shown.
     wrong_rc: the exit code if it is not the expected one; None if only the output differs.
     """
-    if (custom_message := check.found) is not None:
-        return custom_message.text
     if untrusted_nodes := UNTRUSTED.findall(output):
         return Text(
             "pcs cannot authenticate to {names}; run `pcs host auth -u hacluster {names}` on a cluster node",
@@ -239,12 +247,12 @@ def _error_line(output: str) -> str:
 def _shortened(output: str) -> str:
     """Put the output on one line. If that is too long, return only its end, or the title if it is HTML."""
     text = " | ".join(output.strip().splitlines())
-    if len(text) <= MAX_OUTPUT:
-        return text
+    if len(text) <= MAX_QUOTE:
+        return quoted(text)
     page = PAGE_TITLE.match(output)
     if page and (title := " ".join(html.unescape(page["title"]).split())):
-        return Text('a web page with the title "{title}"', title=title[:MAX_OUTPUT])
-    return f"…{text[-MAX_OUTPUT:]}"
+        return Text('a web page with the title "{title}"', title=quoted(title))
+    return f"…{quoted(text[-MAX_QUOTE:])}"
 
 
 def _password_problems(env: ExerciseEnv, check: PasswordCheck, node: str) -> list[str]:
@@ -337,7 +345,7 @@ def _port_problems(env: ExerciseEnv, observed: ExerciseFacts, check: PortCheck, 
 def _cib_problems(env: ExerciseEnv, observed: ExerciseFacts, check: CibCheck) -> list[str]:
     """Search the CIB with the check's XPath, and report a wrong number of matches.
 
-    If nothing matches, the findings show the value or the similar entries that the CIB has instead.
+    The findings show what the CIB has instead: the surplus entries, another value, or similar entries.
     """
     members = cluster_nodes(observed, check)
     if not members:
@@ -355,21 +363,24 @@ def _cib_problems(env: ExerciseEnv, observed: ExerciseFacts, check: CibCheck) ->
     if is_count_right:
         return []
     custom_findings: list[str] = [] if check.found is None else [check.found.text]  # by the exercise's author
-    if matches:
+    if matches and not custom_findings:
         ids = ", ".join(element.get("id", element.tag) for element in matches)
-        return custom_findings or [
-            Text("the cluster configuration has the wrong number of matching entries: {ids}", ids=ids)
-        ]
-    if wrong_values := _actual_values(search, xpath):
+        return [Text("the cluster configuration has the wrong number of matching entries: {ids}", ids=ids)]
+    if check.count is not None and len(matches) > check.count:
+        return [*custom_findings, surplus_entries(matches, xpath)]
+    if not matches and (wrong_values := _actual_values(search, xpath)):
         return [*custom_findings, *wrong_values]
-    similar_entries = _nearest_entries(observed.facts_by_responding_node[node.name], xpath)
+    similar_entries = _entries_instead(observed.facts_by_responding_node[node.name], xpath)
     no_match = custom_findings or [Text("the cluster configuration has no matching entry")]
     return [*no_match, *similar_entries]
 
 
-def _nearest_entries(facts: NodeFacts, xpath: str) -> list[str]:
+def _entries_instead(facts: NodeFacts, xpath: str) -> list[str]:
+    """Describe the entries that come closest to the XPath, or else say which of its parts are absent."""
     configuration = read_configuration(facts.configuration_xml)
-    return nearest_entries(configuration, xpath) if configuration else []
+    if configuration is None:
+        return []
+    return nearest_entries(configuration, xpath) or absent_entries(configuration, xpath)
 
 
 def _actual_values(search: Callable[[str], list[ET.Element]], xpath: str) -> list[str]:

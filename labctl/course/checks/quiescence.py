@@ -10,7 +10,8 @@ from collections.abc import Callable, Sequence
 
 from labctl.base.deadline import Deadline, poll_interval, scaled
 from labctl.base.errors import TimedOut
-from labctl.base.text import ProgressCallback, Text
+from labctl.base.host_names import short
+from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.base.wait import wait_until
 from labctl.course.checks.fact_checks import ExerciseFacts
 from labctl.course.checks.observe import observe
@@ -30,6 +31,16 @@ RETURN_SECONDS = 90.0  # a power-on is delayed by up to 75 s; then the node boot
 RECOVERY_SECONDS = 180.0
 SETTLE_SECONDS = 60.0
 MAX_WAIT_SECONDS = 600.0  # at any timeout factor
+MAX_PENDING = 3  # how many of a cluster's pending actions are named
+# By crm_mon's word for it (Pacemaker, lib/pengine/native.c, native_pending_state and native_pending_task).
+PENDING_OPERATIONS = {
+    "Starting": "start",
+    "Stopping": "stop",
+    "Monitoring": "monitor",
+    "Promoting": "promote",
+    "Demoting": "demote",
+    "Migrating": "migrate",
+}
 
 
 def waiting(reason: str) -> Text:
@@ -193,23 +204,43 @@ def why_unsettled(observed: ExerciseFacts, wrong: Sequence[Check], *, out: Seque
         return Text("{node} is booting after being fenced", node=", ".join(fenced))
     if booting := still_booting(observed):
         return Text("{node} is still booting", node=", ".join(booting))
-    cluster_views = views_by_node(observed.lab, observed.facts)
-    is_joining = any(
-        _is_joining(observed, fact)
-        for name, fact in observed.facts_by_responding_node.items()
-        if name not in out
-    )
-    if is_joining or any(_is_in_transition(observed, view) for view in cluster_views.values()):
-        return Text("the cluster is still busy")
+    if pending := _pending_work(observed, out):
+        shown = pending[:MAX_PENDING]
+        if omitted := len(pending) - len(shown):
+            shown.append(Text("and {count} more", count=omitted))
+        return Text("the cluster is still busy ({pending})", pending=Joined("; ", shown))
     return Text("chronyd has just started") if _is_synchronising(observed, wrong) else ""
 
 
-def _is_in_transition(observed: ExerciseFacts, view: ClusterView) -> bool:
-    """Whether a cluster's DC is carrying out actions, or a node of it is still pending."""
-    for name, fact in observed.facts_by_responding_node.items():
-        if observed.lab.node(name).hostname == view.dc and is_busy_state(fact.controller, of_dc=True):
-            return True
-    return any(node.pending for node in view.nodes)
+def _pending_work(observed: ExerciseFacts, out: Sequence[str]) -> list[str]:
+    """Describe each thing that the lab's clusters have yet to finish. out: as for why_unsettled()."""
+    responding = observed.facts_by_responding_node
+    views = views_by_node(observed.lab, observed.facts)
+    joining = [name for name, fact in responding.items() if name not in out and _is_joining(observed, fact)]
+    # A node on which only Corosync runs stays pending, so waiting for it is useless.
+    pending_nodes = [short(node.name) for view in views.values() for node in view.nodes if node.pending]
+    joining += [name for name in pending_nodes if not _stays_out(observed, name)]
+    work: list[str] = []
+    for name, view in views.items():
+        dc = responding.get(short(view.dc))
+        is_dc_busy = dc is not None and is_busy_state(dc.controller, of_dc=True)
+        # The DC's own view is the most recent.
+        if dc is not None and is_dc_busy and (name == short(view.dc) or short(view.dc) not in views):
+            in_state = Text("the DC, {node}, is in state {state}", node=short(view.dc), state=dc.controller)
+            work += _actions_under_way(view) or [in_state]
+    if joining:
+        work.append(Text("not joined yet: {nodes}", nodes=", ".join(sorted(set(joining)))))
+    return list(dict.fromkeys(work))
+
+
+def _actions_under_way(view: ClusterView) -> list[str]:
+    """Describe the fencing and the resource operations that have begun. Pacemaker does not list probes."""
+    actions: list[str] = [Text("fencing of {node}", node=short(target)) for target in view.being_fenced]
+    for resource in view.resources:
+        if operation := PENDING_OPERATIONS.get(resource.pending or resource.role):
+            words = {"resource": resource.id, "node": ", ".join(map(short, resource.nodes))}
+            actions.append(Text("{operation} of {resource} on {node}", operation=operation, **words))
+    return actions
 
 
 def _is_synchronising(observed: ExerciseFacts, failed_checks: Sequence[Check]) -> bool:
@@ -243,4 +274,5 @@ def _is_joining(observed: ExerciseFacts, fact: NodeFacts) -> bool:
     # If the learner has renamed the node, its cluster is unknown, so the views of the whole lab are used.
     cluster = observed.lab.cluster_of(node) if node else observed.lab
     view = best_view(cluster, observed.facts)
-    return view is None or not view.dc or fact.hostname not in view.online
+    # The learner may have added the node under its short name.
+    return view is None or not view.dc or short(fact.hostname) not in map(short, view.online)

@@ -15,7 +15,7 @@ from labctl.course.records import student as students
 from labctl.course.records.exam_record import CheckLoss, ExamReview, Sitting, Time
 from labctl.labfile.sections import Frozen
 
-FORMAT: Final = 4
+FORMAT: Final = 5
 
 
 class OpenExam(Frozen):

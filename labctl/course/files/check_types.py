@@ -265,6 +265,7 @@ class CommandCheck(BaseCheck):
     equals: the whole output, stripped.  contains, lacks: a substring.
     matches: a regular expression to search for; a dot also matches a newline.
     found: shown instead of the output, which may be long, unless the command ends with `problem`.
+    quote: a regular expression; its matches in the output are shown after `found`.
     any: one node on which it passes is enough.
     """
 
@@ -282,8 +283,15 @@ class CommandCheck(BaseCheck):
     lacks: Value | None = None
     matches: Pattern | None = None
     found: Bilingual | None = None
+    quote: Pattern | None = Field(default=None, exclude_if=lambda pattern: pattern is None)
     any: bool = False
     timeout: Seconds = 10
+
+    @model_validator(mode="after")
+    def _quotes_after_a_finding(self) -> CommandCheck:
+        if self.quote is not None and self.found is None:
+            raise ValueError(Text("`quote` requires `found`"))
+        return self
 
 
 ResourceEvent = Literal["started", "stopped", "promoted", "demoted", "failed"]

@@ -173,6 +173,9 @@ def _dangling_references(exercise: Exercise) -> Iterator[Problem]:
         # `builds_on` counts from 1, so the index `number` is also the number of the preceding task.
         if max(task.builds_on, default=0) > number:
             yield ("tasks", number, "builds_on"), "reference", Text("a task can only build on earlier tasks")
+        for name in task.also_checks:
+            where = ("tasks", number, "also_checks")
+            yield from _unknown_name_problems(where, "reference", name, ids, no_check)
     for number, name in enumerate(exercise.at_start):  # the checks that fail at the start
         yield from _unknown_name_problems(("at_start", number), "reference", name, ids, no_check)
     for number, near_miss in enumerate(exercise.near_miss):  # a typical mistake, which `fails` a check

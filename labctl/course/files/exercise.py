@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from operator import not_
 from pathlib import Path
 from typing import Annotated, Final, Literal, Self
@@ -108,9 +108,14 @@ class AlsoRight(Frozen):
 
 
 class ExerciseTask(Bilingual):
-    """builds_on: the numbers of the earlier tasks without which this one cannot succeed."""
+    """One task of an exercise.
+
+    builds_on: the numbers of the earlier tasks without which this one cannot succeed.
+    also_checks: checks of other tasks that also judge a part of this one. It is done only when they pass.
+    """
 
     builds_on: tuple[Rank, ...] = Field(default=(), exclude_if=not_)
+    also_checks: tuple[CheckId, ...] = Field(default=(), exclude_if=not_)
 
 
 class Hint(Bilingual):
@@ -249,6 +254,16 @@ class Exercise(Frozen):
     def variants(self) -> list[Exercise]:
         """The exercise as learners get it: once for each of its cases."""
         return [self.in_case(name) for name in self.cases] or [self]
+
+    def checks_of(self, task: int) -> list[Check]:
+        """Return the checks that decide whether the task with this number is done."""
+        shared = self.tasks[task - 1].also_checks
+        return [check for check in self.checks if check.task == task or check.id in shared]
+
+    def tasks_decided_by(self, check_ids: Collection[str]) -> set[int]:
+        """Return the numbers of the tasks that are not done while these checks fail."""
+        numbers = range(1, len(self.tasks) + 1)
+        return {task for task in numbers if any(check.id in check_ids for check in self.checks_of(task))}
 
     @property
     def has_closing_check(self) -> bool:

@@ -58,21 +58,24 @@ class ResourceTour:
         view = self.view()
         return [operation.text for operation in failed_operations(view)] if view else []
 
-    def with_causes(self, problems: list[str]) -> list[str]:
-        """Return the problems, followed by their likely causes: failed actions that they do not mention.
+    def explained(self, situation: str, problems: list[str]) -> list[str]:
+        """Return each problem with its situation, and then each likely cause as a finding of its own.
 
-        No cause is added if the exercise conceals the cluster's state.
+        The causes are the failed actions that the problems do not mention. There are none if the exercise
+        conceals the cluster's state.
+        situation: when or where the problems were seen, such as "on node3".
         """
+        situated: list[str] = [Joined(": ", [situation, problem]) for problem in problems]
         if not problems or is_concealed(self._env):
-            return list(problems)
+            return situated
         failed_actions = self.failures()
         if not failed_actions:
-            return list(problems)
+            return situated
         # CauseFinder examines the nodes again for each failure's logged reason. Busy nodes may not answer it.
         failures_with_reasons = clauses_of(CauseFinder.now(self._env).failures())
         causes = failures_with_reasons or failed_actions
         already_said = "".join(problems)
-        return [*problems, *(cause for cause in causes if cause not in already_said)]
+        return [*situated, *(cause for cause in causes if cause not in already_said)]
 
     def settle(self, first: str = "") -> None:
         """Wait until the cluster is idle. first: shell code to run beforehand."""
@@ -136,8 +139,8 @@ class ResourceTour:
             if not current and not self._could_still_run():
                 return  # the resource has stopped only because all its eligible nodes are now in standby
             where = Text("on {node}", node=short(current)) if current else Text("after the move")
-            if problems := self.with_causes(self.misplaced(previous, current) or judged()):
-                yield from (Joined(": ", [where, problem]) for problem in problems)
+            if problems := self.explained(where, self.misplaced(previous, current) or judged()):
+                yield from problems
                 return  # one failing node is enough
 
     def return_to(self, home: str) -> str:

@@ -17,8 +17,8 @@ from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.base.threads import in_parallel
 from labctl.base.wait import wait_until
 from labctl.course.causes.resources import CauseFinder
-from labctl.course.causes.shown import with_message
-from labctl.course.checks import journal
+from labctl.course.causes.shown import ClusterReport, with_message, with_reports
+from labctl.course.checks import findings, journal
 from labctl.course.checks.evaluate import evaluate
 from labctl.course.checks.fact_checks import ExerciseFacts, PointResult, check_result
 from labctl.course.checks.observe import cluster_views, gather_facts
@@ -67,6 +67,7 @@ class Prover:
         self._before = before
         self._evaluate_again = again
         self._possible_cause = ""  # of the current proof's failure, found by the checks that it repeats
+        self._repeated_failures: list[PointResult] = []  # of the current proof's latest repetition
         self._report = say
         self._proof_ids = [check.id for check in exercise.checks if isinstance(check, Proof)]
         self._number = 0  # of the current proof, from 1; 0 before the first
@@ -82,6 +83,7 @@ class Prover:
         """
         check = with_variables(check, self._env.variables)
         self._possible_cause = ""  # _repeat_with_new_facts() may set it while the proof runs
+        self._repeated_failures = []
         is_stable = True
         is_first_proof = self._number == 0
         if is_first_proof:
@@ -100,6 +102,14 @@ class Prover:
             return outcome
         if slowness := self._slowness():
             return self._not_judged(check, slowness)
+        return self._with_repeated_failures(outcome)
+
+    def _with_repeated_failures(self, outcome: PointResult) -> PointResult:
+        """Add to a failed proof which repeated checks have failed, with their reports and their lead."""
+        failures = self._repeated_failures
+        outcome = replace(outcome, failed_again=frozenset(failure.id for failure in failures))
+        reports = findings.reports([failure for failure in failures if not failure.cause])
+        outcome = with_reports(outcome, [ClusterReport(reports)], self._env.lab.name)
         if self._possible_cause:  # rebuild the message, so that it names this cause
             return with_message(replace(outcome, lead=self._possible_cause))
         return outcome
@@ -123,6 +133,7 @@ class Prover:
         The cause cannot be looked for later: its evidence may be gone once the proof has restored the lab.
         """
         results = self._evaluate_again(checks)
+        self._repeated_failures = [result for result in results if result.failed]
         self._possible_cause = self._possible_cause or next(
             (result.lead for result in results if result.lead), ""
         )
@@ -294,12 +305,13 @@ def _disturb_all(env: ExerciseEnv, check: Proof, nodes: Sequence[str], say: Prog
 def _distinct_failures(results: Iterable[PointResult]) -> list[str]:
     """Describe each distinct failure once, with its nodes and the expected state.
 
-    A failure that another check's failure explains (its `cause`) is left out.
+    A failure that another check's failure explains (its `cause`) is left out. So are the cluster's reports,
+    which become findings of their own.
     """
     nodes_by_message: dict[str, list[str]] = {}
     for outcome in results:
         if outcome.failed and not outcome.cause:
-            found = Joined("; ", outcome.found)
+            found = Joined("; ", [finding for finding in outcome.found if finding not in outcome.reports])
             message = Text("{found} (expected: {expected})", found=found, expected=outcome.expected)
             affected = nodes_by_message.setdefault(message, [])
             if outcome.node:  # a result of the whole lab has no node

@@ -11,7 +11,7 @@ from labctl.base.deadline import Deadline, poll_interval, scaled
 from labctl.base.errors import ActionFailed, LabError, TimedOut
 from labctl.base.host_names import short
 from labctl.base.run import RunResult
-from labctl.base.text import Joined, ProgressCallback, Text
+from labctl.base.text import ProgressCallback, Text
 from labctl.base.wait import wait_until
 from labctl.course.causes.resources import CauseFinder
 from labctl.course.causes.shown import clauses_of
@@ -172,7 +172,7 @@ class ServiceProof:
         if not problems and client_log.outage > scaled(check.timeout, self._env.engine):
             problems = [Text("the service did not answer for {seconds:.0f} s", seconds=client_log.outage)]
         if problems:
-            return _with_situation(situation, tour.with_causes(problems))
+            return tour.explained(situation, problems)
         if self.service.write and len(client_log.replies) <= reply_count_before:
             raise _too_few_writes()  # no write was confirmed since the fault began, so nothing was tested
         return []
@@ -299,7 +299,7 @@ class ServiceProof:
         problems: list[str] = []
         first_node = tour.location()  # "" if the service is stopped, which visit_all() reports
         if first_node and first_node not in passed_nodes:
-            problems = _with_situation(Text("on {node}", node=short(first_node)), tour.with_causes(judge()))
+            problems = tour.explained(Text("on {node}", node=short(first_node)), judge())
         problems = problems or list(tour.visit_all(judge, done=passed_nodes, stay_on_last=True))
         if problems:
             return problems
@@ -311,7 +311,7 @@ class ServiceProof:
             problems = [Text("the service does not start again")]
         elif is_running and self.service.write:
             problems = self._judge(tour, check, skip_checks)
-        return _with_situation(Text("on {node}", node=short(self._home)), tour.with_causes(problems))
+        return tour.explained(Text("on {node}", node=short(self._home)), problems)
 
     # -- what the client sees -------------------------------------------------------------------------
 
@@ -381,10 +381,6 @@ class ServiceProof:
     def _has_new_failures(self, tour: ResourceTour) -> bool:
         """Whether the cluster has a failed action that it did not have before the proofs."""
         return not set(tour.failures()) <= set(self._failures_before_proofs)
-
-
-def _with_situation(situation: str, problems: list[str]) -> list[str]:
-    return [Joined(": ", [situation, problem]) for problem in problems]
 
 
 def _describe_failed_request(answer: RunResult) -> str:

@@ -1,9 +1,9 @@
-"""Describes the entries of a CIB that come closest to an XPath without a match."""
+"""Describes what a CIB has instead of the entries that an XPath asks for."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 from xml.etree import ElementTree as ET
 
@@ -13,9 +13,11 @@ from labctl.pacemaker.cib.settings import OWNER_TAGS, RESOURCE_TAGS
 
 MAX_ENTRIES: Final = 2
 MAX_DETAILS: Final = 5
+MAX_NAMES: Final = 8
 LITERAL: Final = re.compile(r"""(["'])(.*?)\1""")
 ELEMENT_NAME: Final = re.compile(r"(?<![@\w-])[\w-]+")
 ATTRIBUTE_NAME: Final = re.compile(r"@([\w-]+)")
+OPTION_NAME: Final = re.compile(r"""nvpair\[@name=["']([\w-]+)["']""")
 # Many entries have such values, so they do not tell which entry a query means.
 COMMONPLACE: Final = re.compile(r"-?\d*|true|false|ocf")
 # Every cluster has elements of these types, so one is only shown if it shares a name with the query.
@@ -61,6 +63,46 @@ def nearest_entries(cib: CibConfiguration, xpath: str) -> list[str]:
             ranked.append((len(shared), text))
     most_shared = max((shared_count for shared_count, _ in ranked), default=0)
     return [text for shared_count, text in ranked if shared_count == most_shared][:MAX_ENTRIES]
+
+
+def absent_entries(cib: CibConfiguration, xpath: str) -> list[str]:
+    """For an XPath that no entry comes close to, list the resources or nodes, or the unset options."""
+    terms = XPathTerms.of(xpath)
+    if terms.elements.intersection(RESOURCE_TAGS):
+        resources = [
+            entry.get("id", "")
+            for entry in cib.element.iter("primitive")
+            if not _is_unrelated_fence_device(entry, terms)
+        ]
+        if not resources:
+            return [Text("the cluster has no resources, not counting fence devices")]
+        return [Text("the cluster's resources are: {names}", names=_listed(resources))]
+    if names := OPTION_NAME.findall(xpath):
+        set_names = {pair.get("name") for pair in cib.element.iter("nvpair")}
+        unset = [name for name in dict.fromkeys(names) if name not in set_names]
+        return [Text("`{name}` is not set anywhere", name=name) for name in unset]
+    if "node" in terms.elements:
+        nodes = [node.get("uname", "") for node in cib.element.iterfind("nodes/node")]
+        return [Text("the configuration has the nodes {names}", names=_listed(nodes))]
+    return []
+
+
+def surplus_entries(matches: Sequence[ET.Element], xpath: str) -> str:
+    """Describe the elements of which an XPath has found too many."""
+    tested_attributes = XPathTerms.of(xpath).attributes - {"type"}
+
+    def describe(element: ET.Element) -> str:
+        if element.tag == "nvpair":
+            return f"`{element.get('name')}={element.get('value')}`"
+        name = element.get("uname") or element.get("id", "")
+        values = [f"{key}={value}" for key, value in element.items() if key in tested_attributes]
+        return f"`{' '.join(filter(None, [element.tag, name, *values]))}`"
+
+    return Text("the configuration has {entries}", entries=_listed([describe(match) for match in matches]))
+
+
+def _listed(names: Sequence[str]) -> str:
+    return ", ".join([*names[:MAX_NAMES], "…"] if len(names) > MAX_NAMES else names)
 
 
 def _is_unrelated_fence_device(entry: ET.Element, terms: XPathTerms) -> bool:

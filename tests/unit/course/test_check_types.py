@@ -62,7 +62,7 @@ EXAMPLES = [
     ),
     (
         "type: command, run: 'echo {vip.web}', rc: null, equals: a, contains: a, lacks: b, matches: 'a+',"
-        " found: {en: none}, any: true, timeout: 5"
+        " found: {en: none}, quote: .+, any: true, timeout: 5"
     ),
     (
         "type: events, happened: [{event: started, resource: vip, node: node1, running: web}],"

@@ -419,7 +419,7 @@ def test_a_cluster_in_transition_is_waited_for() -> None:
             answer, controller="S_TRANSITION_ENGINE" if answer.controller == "S_IDLE" else ""
         )
     )
-    assert why_unsettled(observed(table), []) == "the cluster is still busy"
+    assert why_unsettled(observed(table), []).endswith("(the DC, node1, is in state S_TRANSITION_ENGINE)")
 
 
 def test_a_young_pacemaker_without_a_dc_is_waited_for() -> None:
@@ -427,7 +427,7 @@ def test_a_young_pacemaker_without_a_dc_is_waited_for() -> None:
         units = {**answer.units, "pacemaker": Unit("pacemaker", "active", "enabled", 5.0)}
         return view(dc="")(replace(answer, units=units))
 
-    assert why_unsettled(observed(edited(edit)), []) == "the cluster is still busy"
+    assert why_unsettled(observed(edited(edit)), []).endswith("(not joined yet: node1, node2, node3, node4)")
 
 
 def test_a_young_pacemaker_without_crm_mon_is_not_waited_for() -> None:

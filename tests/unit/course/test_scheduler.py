@@ -258,7 +258,7 @@ def test_a_service_is_judged_on_each_node_until_one_fails(engine: FakeEngine) ->
     found = on_tour(engine, ["node1", "node2", "node3", ""])
     assert found == [
         "on node3: the page does not answer",
-        "on node3: the start operation of web failed on node3 (port taken)",
+        "the start operation of web failed on node3 (port taken)",
     ]
     commands = str([call.arguments for call in engine.calls])
     left = re.findall(r"crm_standby --node (\S+) --lifetime reboot --update", commands)

@@ -57,7 +57,7 @@ def test_a_skipped_check_is_not_a_passed_one():
     assert at_start.done == 0
     assert {task.state for task in at_start.tasks} <= {"failed", "blocked"}
     solved = marks.of_checks(ENV, APACHE, results(APACHE))
-    proved = {check.task for check in APACHE.checks if isinstance(check, Proof)}
+    proved = APACHE.tasks_decided_by([check.id for check in APACHE.checks if isinstance(check, Proof)])
     assert [task.state for task in solved.tasks] == [
         "ready" if task.number in proved else "done" for task in solved.tasks
     ]

@@ -135,11 +135,15 @@ checks:
     type: command
     task: 1
     on: node1
-    run: journalctl --no-pager -o cat -t corosync
+    run: |
+      {include:scripts/nodelist.sh}
+      require_full_name {node4.hostname}
+      journalctl --no-pager -o cat -t corosync
     matches: 'Members\[4\]: 1 2 3 4$'
     found:
       en: the cluster has not had four members yet
       ko: 아직 구성원이 네 노드였던 적이 없습니다
+    quote: 'Members\[\d+\]:.*'
     requires: [order]
     point:
       en: "Step 1: node4 is added, and the cluster has four members"
@@ -157,6 +161,7 @@ checks:
     found:
       en: node3 has not been removed from the four members yet
       ko: 네 구성원에서 아직 node3을 제거하지 않았습니다
+    quote: 'Members\[\d+\]:.*'
     requires: [joined]
     point:
       en: "Step 2: node3 is removed from the cluster"
@@ -168,13 +173,13 @@ checks:
     on: node1
     run: |
       {include:scripts/nodelist.sh}
-      nodelist | grep -q {node3.hostname} ||
-        problem "corosync.conf does not list node3 by its full name" "corosync.conf에 node3의 전체 이름이 없습니다"
+      require_full_name {node3.hostname}
       journalctl --no-pager -o cat -t corosync
     matches: 'Members\[4\]: 1 2 3 4$.*Members\[3\]: 1 2 4$.*Members\[4\]: 1 2 3 4$'
     found:
       en: the cluster has not had the four members again since node3 was removed
       ko: node3을 제거한 뒤 구성원이 다시 네 노드가 된 적이 없습니다
+    quote: 'Members\[\d+\]:.*'
     requires: [left]
     point:
       en: "Step 3: node3 is added again, and the cluster has four members"
@@ -271,6 +276,16 @@ near_miss:
         timeout: 300
     fails: order
     says: labctl exercise day1/add-remove --reset
+  - why:
+      en: node4 was added by its short name.
+      ko: node4를 짧은 이름으로 추가했습니다.
+    steps:
+      - on: node1
+        run: |
+          pcs host auth -u hacluster -p {password.hacluster} node4
+          pcs cluster node add node4 --start --enable
+    fails: joined
+    says: "does not list node4.example.com; its nodes are: node1.example.com node2.example.com node3.example.com node4"
 debrief:
   remember:
     en: >-

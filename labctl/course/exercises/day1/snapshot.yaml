@@ -105,6 +105,7 @@ checks:
     found:
       en: /root/notes.txt does not have its original text
       ko: /root/notes.txt의 내용이 처음과 다릅니다
+    quote: '.+'
     point:
       en: /root/notes.txt on node1 is the same as before the change
       ko: node1의 /root/notes.txt가 변경 전과 같습니다

@@ -84,6 +84,15 @@ solution:
       en: chronyd reads its configuration only when it starts. `enable` makes it start at boot, too.
       ko: chronyd는 시작할 때만 설정을 읽습니다. enable하면 부팅할 때도 시작됩니다.
 checks:
+  - id: configured
+    type: command
+    task: 1
+    on: [node1, node2, node3]
+    script: scripts/time-check-configuration.sh
+    point:
+      en: The configuration of chrony has node4 as its only source
+      ko: chrony 설정의 소스가 node4뿐입니다
+    look: "labctl exec {node} -- cat {path.chrony_conf}"
   - id: daemon
     type: unit
     task: 2
@@ -96,7 +105,7 @@ checks:
     look: "labctl exec {node} -- systemctl status {unit.chrony}"
   - id: source
     type: time
-    task: 1
+    task: 2
     server: node4
     on: [node1, node2, node3]
     point:
@@ -105,7 +114,7 @@ checks:
     look: "labctl exec {node} -- chronyc sources"
   - id: alone
     type: command
-    task: 1
+    task: 2
     on: [node1, node2, node3]
     script: scripts/time-check-sources.sh
     requires: [source]
@@ -115,7 +124,7 @@ checks:
     look: "labctl exec {node} -- chronyc -N sources -a"
   - id: restart
     type: again
-    task: 1
+    task: 2
     on: [node1, node2, node3]
     run: systemctl restart {unit.chrony}
     # Without iburst chronyd needs minutes for its first samples, so only its sources are judged.
@@ -128,7 +137,7 @@ checks:
   - type: intact
     requires: [daemon]
     look: labctl validate
-at_start: [source]
+at_start: [configured, source]
 also_right:
   - why:
       en: Only the pool line was removed, and the server is given by its address in a separate file.
@@ -180,8 +189,8 @@ near_miss:
           printf 'server {node4.hostname} iburst\nmakestep 1.0 3\n' >{path.chrony_conf}
           systemctl restart {unit.chrony}
           printf 'pool 2.pool.ntp.org iburst\nmakestep 1.0 3\n' >{path.chrony_conf}
-    fails: restart
-    says: the source 2.pool.ntp.org
+    fails: configured
+    says: pool 2.pool.ntp.org iburst
 debrief:
   remember:
     en: >-

@@ -165,6 +165,19 @@ checks:
       en: ACLs are enabled
       ko: ACL이 켜져 있습니다
     look: labctl exec node4 -- pcs acl
+  - id: unwritable
+    type: command
+    task: 2
+    on: node4
+    run: |
+      {include:scripts/acl-writable.sh}
+      part=$(writable rouser)
+      test -z "$part" || problem "rouser may change $part" "rouser가 $part 부분을 바꿀 수 있습니다"
+    requires: [read, enabled]
+    point:
+      en: The ACLs let rouser only read
+      ko: ACL이 rouser에게 읽기만 허용합니다
+    look: labctl exec node4 -- pcs acl
   - id: write
     type: again
     task: 3
@@ -222,6 +235,15 @@ near_miss:
           pcs acl user create cluster-monitor tinker
     fails: write
     says: cluster-monitor could change constraints
+  - why:
+      en: The role read-only also has a write permission.
+      ko: read-only 역할에 쓰기 권한도 있습니다.
+    after: solution
+    steps:
+      - on: node4
+        run: pcs acl permission add read-only write xpath //resources
+    fails: unwritable
+    says: rouser may change resources
 debrief:
   remember:
     en: ACLs take effect only after `pcs acl enable`. They never restrict root and `hacluster`.

@@ -92,9 +92,13 @@ checks:
     type: command
     task: 1
     run: |
+      {include:scripts/alert-sample.sh}
       file=/var/lib/pacemaker/alert_file.sh
       test -f $file || problem "$file does not exist" "$file 파일이 없습니다"
-      runuser -u hacluster -- test -x $file || problem "hacluster cannot run $file" "hacluster가 $file 파일을 실행할 수 없습니다"
+      state=$(stat -L -c '%A %U:%G' $file)
+      runuser -u hacluster -- test -x $file ||
+        problem "hacluster cannot run $file ($state)" "hacluster가 $file 파일을 실행할 수 없습니다($state)"
+      require_sample $file
     point:
       en: hacluster can run the agent
       ko: hacluster가 에이전트를 실행할 수 있습니다
@@ -205,6 +209,15 @@ also_right:
           pcs alert create path=/var/lib/pacemaker/alert_file.sh id=diary meta timeout=40s
           pcs alert recipient add diary value=/var/log/pcmkn_alert_file.log
 near_miss:
+  - why:
+      en: On node2, the sample of another agent was installed under this name.
+      ko: node2에서 다른 에이전트의 예제 파일을 이 이름으로 설치했습니다.
+    after: solution
+    steps:
+      - on: node2
+        run: cat /usr/share/pacemaker/alerts/alert_snmp.sh.sample >/var/lib/pacemaker/alert_file.sh
+    fails: agent
+    says: is a copy of /usr/share/pacemaker/alerts/alert_snmp.sh.sample
   - why:
       en: Like other logs, the file is readable for the group adm.
       ko: 다른 로그처럼 adm 그룹이 파일을 읽을 수 있습니다.

@@ -18,6 +18,7 @@ tasks:
     ko: >-
       네 노드 모두에서 메일 서버 `postfix`를 시작하고, 부팅할 때도 시작되게 하세요. `root@localhost`로 보낸 메일은
       `/var/mail/root`에 도착해야 합니다.
+    also_checks: [mail]
   - en: >-
       On all four nodes, install the sample agent `alert_smtp.sh` as `/var/lib/pacemaker/alert_smtp.sh`. Make it
       executable for `hacluster` and writable only for root.
@@ -86,6 +87,7 @@ checks:
     type: command
     task: 2
     run: |
+      {include:scripts/alert-sample.sh}
       file=/var/lib/pacemaker/alert_smtp.sh
       test -e $file || problem "$file does not exist" "$file 파일이 없습니다"
       state=$(stat -L -c '%A %U:%G' $file)
@@ -95,6 +97,7 @@ checks:
         problem "hacluster can write to $file ($state)" "hacluster가 $file 파일에 쓸 수 있습니다($state)"
       stat -L -c '%U %G %A' $file | grep -qE '^root (root .{8}|\S+ .{5}-..)-' ||
         problem "a user other than root can change $file ($state)" "root가 아닌 사용자가 $file 파일을 바꿀 수 있습니다($state)"
+      require_sample $file
     point:
       en: hacluster can run the agent, and only root can write to it
       ko: hacluster가 에이전트를 실행할 수 있고, root만 쓸 수 있습니다

@@ -29,6 +29,7 @@ tasks:
     ko: >-
       이름이 `web`인 티켓을 만드세요. 마지막으로 갱신된 뒤 30초가 지나면 만료되어야 합니다. 그다음 다른 사이트는
       15초를 더 기다렸다가 티켓을 가져가야 합니다. 그동안 원래 사이트가 서비스를 멈출 수 있습니다.
+    also_checks: [lost]
   - en: >-
       At both sites, create a resource for the address `{vip.web}`, and let it run only where the ticket is. Grant the
       ticket to one of the sites.
@@ -36,6 +37,7 @@ tasks:
       두 사이트 모두 주소 `{vip.web}`를 리소스로 만들고, 티켓이 있는 곳에서만 실행되게 하세요. 티켓은 두 사이트 중 한
       곳에 주세요.
     builds_on: [2]
+    also_checks: [lost, lost-again]
   - en: >-
       Make sure that the ticket and the address move to the other site when either site loses its connection to the
       others. They must never be on both.
@@ -226,6 +228,7 @@ checks:
     found:
       en: the arbitrator does not answer this node
       ko: arbitrator가 이 노드에 응답하지 않습니다
+    quote: '.+'
     point:
       en: The configuration and the key of this node fit those of the arbitrator
       ko: 이 노드의 설정과 키가 arbitrator의 것과 맞습니다
@@ -286,6 +289,7 @@ checks:
     found:
       en: no site has the ticket web
       ko: web 티켓을 가진 사이트가 없습니다
+    quote: '.+'
     point:
       en: One site has the ticket
       ko: 한 사이트가 티켓을 가지고 있습니다

@@ -91,6 +91,7 @@ checks:
     found:
       en: run as rouser without a password, `pcs status` does not show the cluster's status
       ko: rouser가 암호 없이 `pcs status` 명령을 실행하면 클러스터 상태가 나오지 않습니다
+    quote: '^(Error|Username).*'
     point:
       en: rouser can run `pcs status` without a password
       ko: rouser가 암호 없이 `pcs status` 명령을 실행할 수 있습니다

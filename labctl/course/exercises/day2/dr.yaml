@@ -41,8 +41,8 @@ hints:
   - en: "On node1: `pcs dr set-recovery-site {node3.hostname}`, then `pcs dr config`. `pcs pcsd status NODE` shows whether pcs can reach a node."
     ko: "node1에서 `pcs dr set-recovery-site {node3.hostname}` 명령을 실행한 다음 `pcs dr config` 명령으로 확인하세요. pcs가 노드와 통신하는지는 `pcs pcsd status 노드` 명령으로 볼 수 있습니다."
     tasks: [1]
-  - en: "`pcs resource config vip` on node1 shows the resource. On node3, create the same one with `pcs resource create … --disabled`."
-    ko: "node1에서 `pcs resource config vip` 명령으로 리소스 설정을 확인하고, node3에서 `pcs resource create … --disabled` 명령으로 똑같이 만드세요."
+  - en: "`pcs resource config vip` on node1 shows the resource. On node3, create the same one with `pcs resource create … --disabled`. `pcs resource update NAME OPTION=VALUE` corrects an existing one."
+    ko: "node1에서 `pcs resource config vip` 명령으로 리소스 설정을 확인하고, node3에서 `pcs resource create … --disabled` 명령으로 똑같이 만드세요. 이미 있는 리소스는 `pcs resource update 이름 옵션=값` 명령으로 고칩니다."
     tasks: [2, 3]
 notes:
   - text:
@@ -166,6 +166,22 @@ checks:
       en: Only the primary site has the address
       ko: 주소는 주 사이트에만 있습니다
     look: labctl exec {node} -- ip address
+  - id: disabled
+    type: cib
+    task: 2
+    effective: true
+    on: [node3, node4]
+    xpath: >-
+      //primitive[starts-with(@type, "IPaddr")][.//nvpair[@name="ip" and @value="{vip.web}"]]
+      /meta_attributes/nvpair[@name="target-role"][translate(@value, "STOPED", "stoped")="stopped"]
+    requires: [prepared, not-both]
+    found:
+      en: the resource for {vip.web} is not disabled, so the cluster may start it
+      ko: "{vip.web} 주소의 리소스가 비활성 상태가 아니어서 클러스터가 시작할 수 있습니다"
+    point:
+      en: The resource of the recovery site is disabled
+      ko: 복구 사이트의 리소스가 비활성 상태입니다
+    look: labctl exec node3 -- pcs resource config
   - id: served
     type: command
     task: 3
@@ -217,6 +233,15 @@ also_right:
           pcs dr set-recovery-site {node4.hostname}
     proofs: true
 near_miss:
+  - why:
+      en: The resource of the recovery site is also banned from its nodes, so enabling it starts nothing.
+      ko: 복구 사이트의 리소스를 두 노드에서 금지해 두어서 활성화해도 시작되지 않습니다.
+    after: solution
+    steps:
+      - on: node3
+        run: pcs constraint location vip avoids {node3.hostname} {node4.hostname}
+    fails: takeover
+    says: does not answer
   - why:
       en: The resource was created without --disabled, so both sites have the address.
       ko: --disabled 없이 리소스를 만들어서 양쪽 사이트에 주소가 있습니다.

@@ -26,6 +26,7 @@ tasks:
       모든 BMC의 주소는 `{bmc.address}`이고, 포트는 node1이 `{node1.bmc_port}`, node2가 `{node2.bmc_port}`, node3이
       `{node3.bmc_port}`, node4가 `{node4.bmc_port}`입니다. 사용자는 `{bmc.user}`, 암호는 `{bmc.password}`, 프로토콜은
       IPMI 2.0(`lanplus`)입니다.
+    also_checks: [started]
   - en: Keep each fence device from running on the node that it fences.
     ko: 펜스 장치가 자신이 펜싱할 노드에서는 실행되지 않게 하세요.
   - en: Enable fencing, and make sure that all four fence devices are started.
@@ -41,11 +42,12 @@ hints:
   - en: >-
       `pcs stonith create fence-node1 fence_ipmilan OPTION=VALUE …` creates a device. Set the options `ip`, `ipport`,
       `username`, `password` and `lanplus=1`. Set `pcmk_host_list` to the full name of the node that the device
-      fences; without it, the device applies to every node.
+      fences; without it, the device applies to every node. `pcs stonith update NAME OPTION=VALUE` corrects an
+      existing device.
     ko: >-
       `pcs stonith create fence-node1 fence_ipmilan 옵션=값 …` 명령으로 장치를 만듭니다. `ip`, `ipport`, `username`,
       `password`, `lanplus=1` 옵션을 지정하세요. `pcmk_host_list`에는 장치가 펜싱할 노드의 전체 이름을 적습니다.
-      이 옵션이 없으면 장치가 모든 노드에 적용됩니다.
+      이 옵션이 없으면 장치가 모든 노드에 적용됩니다. 이미 있는 장치는 `pcs stonith update 이름 옵션=값` 명령으로 고칩니다.
     checks: [devices, started, proof, apart]
   - en: >-
       `pcs constraint location fence-node1 avoids {node1.hostname}`, the same for the other devices, then `pcs
@@ -209,6 +211,16 @@ also_right:
           crm_resource --wait
         timeout: 240
 near_miss:
+  - why:
+      en: The device of node4 has no constraint, so it can run on node4.
+      ko: node4의 장치에 제약 조건이 없어서 node4에서 실행될 수 있습니다.
+    after: solution
+    steps:
+      - on: node1
+        run: cibadmin --delete --xpath "//rsc_location[@rsc='fence-node4']"
+        settle: true
+    fails: apart
+    says: fence-node4 can run on this node
   - why:
       en: The device for node3 uses the BMC of node2, so it would switch off the wrong node.
       ko: node3의 장치가 node2의 BMC에 연결되어 있습니다. 엉뚱한 노드를 끄게 됩니다.

@@ -91,12 +91,12 @@ hints:
   - en: >-
       `pcs stonith create fence-sbd fence_sbd devices={disk.sdb} pcmk_host_list=…` creates the device. Then `pcs
       stonith level clear`, `pcs stonith level add 1 'regexp%node[1-4][.].*' fence-sbd` and `pcs property set
-      stonith-timeout=…`.
+      stonith-timeout=…`. `pcs stonith update fence-sbd OPTION=VALUE` corrects an existing device.
     ko: >-
       `pcs stonith create fence-sbd fence_sbd devices={disk.sdb} pcmk_host_list=…`
       명령으로 장치를 만듭니다. 그다음 `pcs stonith level clear`, `pcs stonith level add 1
       'regexp%node[1-4][.].*' fence-sbd`, `pcs property set stonith-timeout=…` 명령을
-      차례로 실행합니다.
+      차례로 실행합니다. 이미 있는 장치는 `pcs stonith update fence-sbd 옵션=값` 명령으로 고칩니다.
     tasks: [4, 5]
 notes:
   - text:
@@ -482,6 +482,15 @@ also_right:
         run: pcs stonith disable fence-node1 fence-node2 fence-node3 fence-node4 && pcs stonith level clear
         timeout: 300
 near_miss:
+  - why:
+      en: "`stonith-timeout` is not longer than `msgwait`."
+      ko: "`stonith-timeout`이 `msgwait`보다 길지 않습니다."
+    after: solution
+    steps:
+      - on: node4
+        run: crm_attribute --name stonith-timeout --update {pace.msgwait}
+    fails: patience
+    says: stonith-timeout is
   - why:
       en: Another disk is configured on node3. After the next start, node3 would not see any message.
       ko: node3에 다른 디스크를 설정했습니다. 다음에 시작하면 이 노드는 메시지를 받지 못합니다.

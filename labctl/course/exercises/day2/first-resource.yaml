@@ -41,11 +41,12 @@ hints:
     tasks: [1]
   - en: >-
       `pcs resource create vip ocf:heartbeat:IPaddr2 ip={vip.nfs} cidr_netmask={prefix.internal}` creates the
-      resource. `pcs resource` shows where it is running.
+      resource. `pcs resource` shows where it is running. If it exists already,
+      `pcs resource update vip OPTION=VALUE` corrects an option.
     ko: >-
       `pcs resource create vip ocf:heartbeat:IPaddr2 ip={vip.nfs}
       cidr_netmask={prefix.internal}` 명령으로 리소스를 만듭니다. 실행 중인 노드는 `pcs resource` 명령으로
-      볼 수 있습니다.
+      볼 수 있습니다. 리소스가 이미 있으면 `pcs resource update vip 옵션=값` 명령으로 옵션을 고치세요.
     tasks: [1]
   - en: >-
       `pcs resource move vip {node3.hostname}` moves it. `pcs constraint config --full` shows whether a constraint

@@ -210,6 +210,7 @@ checks:
     found:
       en: no session with node4 that uses this user has three disks
       ko: 이 사용자로 로그인한 node4와의 세션에 디스크 세 개가 없습니다
+    quote: 'Attached scsi disk \w+'
     point:
       en: The node is logged in with CHAP and has three disks
       ko: 노드가 CHAP으로 로그인하여 디스크 세 개를 사용합니다
@@ -269,7 +270,7 @@ near_miss:
           printf 'node.session.auth.%s\n' 'authmethod = CHAP' 'username = username' 'password = password' >>/etc/iscsi/iscsid.conf
           ! iscsiadm -m node --login
     fails: session
-    says: the node has no iSCSI session
+    says: authmethod=None
   - why:
       en: The target requires the password, but its configuration was not saved.
       ko: 타깃이 암호를 요구하지만 설정을 저장하지 않았습니다.

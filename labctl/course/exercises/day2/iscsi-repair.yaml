@@ -22,6 +22,7 @@ tasks:
       node1과 node2는 node4(`{node4.storage}`)의 디스크를 세 개씩 써야 하는데, 타깃이 서로 다른 이유로 두 노드를
       거부합니다. 두 원인을 모두 고쳐서, 두 노드가 올바른 이니시에이터 이름인 `{node1.initiator}`과
       `{node2.initiator}`으로 로그인해 있게 하세요.
+    also_checks: [guarded]
   - en: Make sure that both nodes can read and write their three disks.
     ko: 두 노드가 디스크 세 개를 모두 읽고 쓸 수 있는지 확인하세요.
   - en: >-
@@ -117,12 +118,15 @@ checks:
     on: [node1, node2]
     run: |
       case $(hostname -s) in node1) name={node1.initiator};; *) name={node2.initiator};; esac
-      iscsiadm -m session -P 1 | grep -A 20 -F 'Current Portal: '{node4.storage}: | grep -A 9 -F "Initiatorname: $name" | grep -c LOGGED_IN
+      sessions=$(iscsiadm -m session -P 1)
+      grep -E 'Current Portal:|Initiatorname:|Session State:' <<<"$sessions" >&2
+      grep -A 20 -F 'Current Portal: '{node4.storage}: <<<"$sessions" | grep -A 9 -F "Initiatorname: $name" | grep -c LOGGED_IN
     rc: null
     equals: "1"
     found:
       en: there is no session with node4 that uses this node's initiator name
       ko: 이 노드의 이니시에이터 이름으로 연결된 node4와의 세션이 없습니다
+    quote: '(Portal|Initiatorname|iSCSI Session State): .*|No active sessions'
     point:
       en: The node is logged in to node4 with its own initiator name
       ko: 노드가 자신의 이니시에이터 이름으로 node4에 로그인되어 있습니다

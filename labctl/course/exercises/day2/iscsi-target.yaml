@@ -145,8 +145,8 @@ checks:
       done
       count=$(grep -c DIRECT_ACCESS <<<"$told")
       [ "$count" = 3 ] ||
-        problem "the number of disks on node4 that this node's initiator name can see is $count" \
-          "이 노드의 이니시에이터 이름으로 보이는 node4의 디스크는 ${count}개입니다"
+        problem "the number of disks on node4 that this node's initiator name can see is $count (iscsi-ls: ${told:-no output})" \
+          "이 노드의 이니시에이터 이름으로 보이는 node4의 디스크는 ${count}개입니다(iscsi-ls: ${told:-출력 없음})"
     point:
       en: Each node's initiator name can see three disks
       ko: 각 노드의 이니시에이터 이름으로 디스크 세 개가 보입니다

@@ -176,6 +176,7 @@ checks:
     found:
       en: db is not running on another node
       ko: db가 다른 노드에서 실행되고 있지 않습니다
+    quote: 'db is .*'
     point:
       en: node2 is in standby, and db is running on another node
       ko: node2가 standby이고 db는 다른 노드에서 실행됩니다
@@ -212,6 +213,7 @@ checks:
     found:
       en: log is not running on node4
       ko: log가 node4에서 실행되고 있지 않습니다
+    quote: 'log is .*'
     point:
       en: node4 is no longer in maintenance, and log is running there again
       ko: node4의 maintenance가 끝났고 log가 거기에서 다시 실행됩니다

@@ -161,6 +161,7 @@ checks:
     found:
       en: this node does not get the vote of the device
       ko: 이 노드가 장치의 표를 받지 못합니다
+    quote: '^Flags:.*|.*\(local\)'
     point:
       en: Every node gets the vote of the device
       ko: 모든 노드가 장치의 표를 받습니다

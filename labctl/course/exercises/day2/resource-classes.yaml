@@ -45,11 +45,13 @@ hints:
   - en: >-
       `pcs resource create web systemd:{value.web_server}` and `pcs resource create mail service:{value.mail_server}`.
       The resource must use the unit to which the processes belong (see `systemctl status`). On Debian 12,
-      `postfix.service` only starts `postfix@-`, and is always shown as active.
+      `postfix.service` only starts `postfix@-`, and is always shown as active. To change the agent of an existing
+      resource, first remove it with `pcs resource delete NAME`.
     ko: >-
       `pcs resource create web systemd:{value.web_server}` 명령과 `pcs resource create mail
       service:{value.mail_server}` 명령을 실행합니다. 리소스에는 프로세스가 속한 유닛을 써야 합니다(`systemctl status`
       명령으로 확인). Debian 12의 `postfix.service`는 `postfix@-`를 시작할 뿐이며 항상 active로 보입니다.
+      이미 있는 리소스의 에이전트를 바꾸려면 먼저 `pcs resource delete 이름` 명령으로 지우세요.
     tasks: [2]
   - en: >-
       The agent is the file `/usr/lib/ocf/resource.d/course/greeter`, with mode 755. Use

@@ -52,6 +52,7 @@ tasks:
     ko: >-
       이제 클러스터에 경우 4를 구성하고, node2를 standby로 바꿨다가 해제하세요. 틀린 예측은
       고치세요.
+    also_checks: [locations, together, finite, return]
 hints:
   - en: >-
       `crm_simulate --live-check --show-scores` shows the score of each resource on each node. Look at the scores of
@@ -151,9 +152,11 @@ checks:
     on: node1
     run: |
       {include:scripts/scores-prediction.sh}
+      given=$(head -c 200 /root/scores)
       for number in 1 2 3 4; do
         prediction $number | grep -qxE '[1-4] A=node[1-4] B=node[1-4]' ||
-          problem "/root/scores has no line like: $number A=node3 B=node4" "/root/scores에 다음 형식의 줄이 없습니다: $number A=node3 B=node4"
+          problem "/root/scores has no line like: $number A=node3 B=node4; it has: ${given:-nothing}" \
+            "/root/scores에 다음 형식의 줄이 없습니다: $number A=node3 B=node4. 파일의 내용: ${given:-없음}"
       done
     point:
       en: /root/scores has a prediction for each of the four cases
@@ -200,6 +203,7 @@ checks:
     found:
       en: /root/scores does not have the scheduler's result for case 1
       ko: /root/scores에 경우 1의 스케줄러 결과와 일치하는 예측이 없습니다
+    quote: '^1 A=.*'
     point:
       en: "Prediction 1 is right: locations only"
       ko: 예측 1이 맞습니다(위치 점수만 있을 때)
@@ -217,6 +221,7 @@ checks:
     found:
       en: /root/scores does not have the scheduler's result for case 2
       ko: /root/scores에 경우 2의 스케줄러 결과와 일치하는 예측이 없습니다
+    quote: '^2 A=.*'
     point:
       en: "Prediction 2 is right: B must run with A"
       ko: 예측 2가 맞습니다(B가 반드시 A와 함께 있을 때)
@@ -234,6 +239,7 @@ checks:
     found:
       en: /root/scores does not have the scheduler's result for case 3
       ko: /root/scores에 경우 3의 스케줄러 결과와 일치하는 예측이 없습니다
+    quote: '^3 A=.*'
     point:
       en: "Prediction 3 is right: the colocation has a score of 5000"
       ko: 예측 3이 맞습니다(공동 배치의 점수가 5000일 때)
@@ -284,6 +290,7 @@ checks:
     found:
       en: /root/scores does not have the cluster's result for case 4
       ko: /root/scores에 경우 4의 클러스터 상태와 일치하는 예측이 없습니다
+    quote: '^4 A=.*'
     point:
       en: "Prediction 4 is right: node2 is available again"
       ko: 예측 4가 맞습니다(node2의 standby를 해제한 뒤)

@@ -235,6 +235,17 @@ near_miss:
         settle: true
     fails: copy
     says: lacks the constraint that keeps fence-node2 away
+  - why:
+      en: The device in the file has a wrong password.
+      ko: 파일에 있는 장치의 암호가 틀렸습니다.
+    steps:
+      - on: node1
+        run: |
+          pcs cluster cib /root/stonith_cfg
+          pcs -f /root/stonith_cfg stonith create fence-node4 fence_ipmilan ip={bmc.address} ipport={node4.bmc_port} \
+            username={bmc.user} password=mistaken lanplus=1 pcmk_host_list={node4.hostname}
+    fails: file
+    says: fence-node4 has password=mistaken
 debrief:
   remember:
     en: >-

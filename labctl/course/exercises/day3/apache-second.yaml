@@ -368,6 +368,16 @@ near_miss:
     fails: everywhere
     says: The second site answers with Hello ApACHE
   - why:
+      en: The first site is banned from node3, so it stops if node3 is the last node.
+      ko: 첫 번째 사이트가 node3에서 금지되어 있어서 node3만 남으면 멈춥니다.
+    after: solution
+    steps:
+      - on: node1
+        run: crm_resource --resource ha_httpd --ban --node {node3.hostname}
+        settle: true
+    fails: priority
+    says: would run nowhere
+  - why:
       en: The new address is added to the first group. It shows the page of the first site and always moves with it.
       ko: 새 주소를 첫 번째 그룹에 넣었습니다. 첫 번째 사이트의 페이지가 나오고 항상 함께 옮겨 갑니다.
     after: solution

@@ -20,6 +20,7 @@ tasks:
     ko: >-
       sdb 디스크(`{disk.sdb}`)에 XFS 파일 시스템을 만들고, `Hello Pacemaker World`라는 내용의 `index.html` 파일을
       두세요.
+    also_checks: [page]
   - en: >-
       Create a group with three resources: this file system, mounted at `{path.web_root}`; the address `{vip.web}`;
       the web server (`ocf:heartbeat:apache`).
@@ -33,6 +34,7 @@ tasks:
     ko: >-
       클러스터가 상태 페이지 `{value.web_status_url}`로 웹 서버를 감시하게 하세요. 기본 설정에 이 페이지가 없으면 웹
       서버가 실행될 수 있는 모든 노드에 설정하세요.
+    also_checks: [together, everywhere]
   - en: >-
       Make sure that node4 gets the page at `http://{vip.web}/`, even after the group has moved to another node. Do
       not let systemd start the web server or mount sdb at boot.
@@ -58,10 +60,11 @@ hints:
   - en: >-
       `pcs resource create NAME ocf:heartbeat:Filesystem device=… directory=… fstype=xfs --disabled`. Create `IPaddr2`
       and `apache` in the same way. Then `pcs resource group add ha_httpd NAME…` and `pcs resource enable NAME…`.
+      `pcs resource update NAME OPTION=VALUE` corrects an existing resource.
     ko: >-
       `pcs resource create 이름 ocf:heartbeat:Filesystem device=… directory=… fstype=xfs --disabled` 명령을 실행하고,
       `IPaddr2`와 `apache`도 같은 방법으로 만드세요. 그다음 `pcs resource group add ha_httpd 이름…` 명령과 `pcs
-      resource enable 이름…` 명령을 실행합니다.
+      resource enable 이름…` 명령을 실행합니다. 이미 있는 리소스는 `pcs resource update 이름 옵션=값` 명령으로 고칩니다.
     checks: [agent, group, depends]
   - en: The resource with the agent `apache` needs `configfile={path.web_conf}` and `statusurl={value.web_status_url}`.
     ko: "`apache` 에이전트의 리소스에는 `configfile={path.web_conf}`와 `statusurl={value.web_status_url}`을 지정하세요."
@@ -198,10 +201,15 @@ checks:
     on: [node1, node2, node3]
     run: |
       [ "$(findmnt -rno MAJ:MIN -T {path.web_root})" = "$(mountpoint -x {disk.sdb})" ] || exit 0
-      [ "$(find {path.web_root}/ -xdev -name index.html)" ] || problem "sdb has no index.html" "sdb에 index.html 파일이 없습니다"
+      files=$(find {path.web_root}/ -xdev -type f -printf '%P ')
+      page=$(find {path.web_root}/ -xdev -name index.html -exec cat {} + 2>&1)
+      [ "$(find {path.web_root}/ -xdev -name index.html)" ] ||
+        problem "sdb has no index.html; its files are: ${files:-none}" "sdb에 index.html 파일이 없습니다. 현재 파일: ${files:-없음}"
+      [[ $page = *'Hello Pacemaker World'* ]] ||
+        problem "index.html contains: ${page:-nothing}" "index.html의 내용: ${page:-없음}"
     point:
-      en: Where sdb is mounted, it has the file index.html
-      ko: sdb가 마운트된 노드에서 sdb에 index.html 파일이 있습니다
+      en: Where sdb is mounted, it has the file index.html with the given text
+      ko: sdb가 마운트된 노드에서 sdb에 주어진 내용의 index.html 파일이 있습니다
     look: labctl exec {node} -- ls -l {path.web_root}
   - id: mounts
     type: command

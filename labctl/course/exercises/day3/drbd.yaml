@@ -76,11 +76,13 @@ hints:
       ocf:linbit:drbd drbd_resource=r0 …` and `pcs -f FILE resource promotable drbd_r0 meta promoted-max=1 clone-max=2
       notify=true`. Then create `drbd_fs`, colocate it with the `Promoted` role of `drbd_r0-clone`, and order it after
       the promotion.
+      `pcs resource update NAME OPTION=VALUE` corrects an existing resource.
     ko: >-
       이 에이전트는 클론에서만 동작하므로 파일에서 준비해 한 번에 적용합니다. `pcs -f 파일 resource create drbd_r0
       ocf:linbit:drbd drbd_resource=r0 …` 명령과 `pcs -f 파일 resource promotable drbd_r0 meta promoted-max=1
       clone-max=2 notify=true` 명령으로 만듭니다. 그다음 `drbd_fs`를 만들고, `drbd_r0-clone`의 `Promoted` 역할과 공동
       배치(colocation)하고, promote 다음 순서로 지정하세요.
+      이미 있는 리소스는 `pcs resource update 이름 옵션=값` 명령으로 고칩니다.
     tasks: [3, 4]
   - en: >-
       If a resource does not start, `pcs status` shows the failed action. Fix the cause, then run `pcs resource
@@ -213,7 +215,9 @@ checks:
     requires: [alike]
     run: |
       case $(uname -n) in {node1.hostname}) address={node1.storage} disk={disk.sdb} ;; *) address={node2.storage} disk={disk.sdc} ;; esac
-      drbdsetup show r0 | grep -qwF "$address:7789" || problem "r0 does not use $address:7789" "r0이 $address:7789 주소를 쓰지 않습니다"
+      addresses=$(drbdsetup show r0 | grep -oE '[0-9.]{7,}:[0-9]+' | xargs)
+      grep -qwF "$address:7789" <<<"$addresses" ||
+        problem "r0 does not use $address:7789, but ${addresses:-no address}" "r0이 $address:7789 주소를 쓰지 않습니다. 현재 주소: ${addresses:-없음}"
       # The disk in the configuration file, and the one that is attached now.
       for used in "$(drbdadm sh-ll-dev r0)" "$(drbdsetup show r0 | sed -n 's/^\s*disk\s*"\(.*\)";$/\1/p')"; do
         [ "$(realpath "$used")" = "$(realpath "$disk")" ] || problem "r0 uses the disk $used" "r0이 쓰는 디스크: $used"

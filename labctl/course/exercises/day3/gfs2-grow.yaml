@@ -156,12 +156,14 @@ checks:
     run: |
       # By itself, a node updates the size only every 30 s (statfs_quantum in gfs2(5)).
       echo 1 | tee /sys/fs/gfs2/*/statfs_sync >/dev/null
+      echo "$(($(stat -f -c '%b * %S' /gfs2-share) / 2 ** 20)) MiB / $(($(blockdev --getsize64 /dev/vg_gfs2/lv_gfs2) / 2 ** 20)) MiB"
       [ $(($(stat -f -c '%b * %S' /gfs2-share))) -ge $(($(blockdev --getsize64 /dev/vg_gfs2/lv_gfs2) * 9 / 10)) ]
     timeout: 30
     requires: [volume]
     found:
       en: the file system is smaller than its volume
       ko: 파일 시스템이 볼륨보다 작습니다
+    quote: '.+ MiB'
     point:
       en: The file system is as large as the volume
       ko: 파일 시스템이 볼륨만큼 큽니다
@@ -257,6 +259,15 @@ also_right:
         run: gfs2_grow /gfs2-share
         timeout: 300
 near_miss:
+  - why:
+      en: The service was stopped on node2.
+      ko: node2에서 서비스를 멈췄습니다.
+    after: solution
+    steps:
+      - on: node2
+        run: systemctl stop lab-writer
+    fails: uninterrupted
+    says: lab-writer has stopped on this node
   - why:
       en: Only the volume is enlarged, not the file system.
       ko: 볼륨만 늘리고 파일 시스템은 늘리지 않았습니다.

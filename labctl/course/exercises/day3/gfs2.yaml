@@ -21,6 +21,7 @@ tasks:
     ko: >-
       모든 노드에서 DLM과 lvmlockd가 실행되게 하세요. `locking` 그룹의 클론으로 만들고, systemd가 시작하게 하지는
       마세요. 쿼럼이 없으면 클러스터가 실행 중인 리소스를 유지하고 새로 시작하지 않도록(`freeze`) 설정하세요.
+    also_checks: [active]
   - en: Create a shared volume group `vg_gfs2` on the disk `{disk.sdd}`, with a volume `lv_gfs2` of 1 GiB.
     ko: "`{disk.sdd}` 디스크에 공유 볼륨 그룹 `vg_gfs2`를 만들고, 그 안에 1GiB 볼륨 `lv_gfs2`를 만드세요."
   - en: >-
@@ -29,6 +30,7 @@ tasks:
     ko: >-
       이 볼륨에 GFS2 파일 시스템을 만드세요. 저널은 노드마다 하나씩 있어야 하고, 잠금 테이블은
       `{cluster.name}:gfs2disk`입니다.
+    also_checks: [mounted]
   - en: >-
       Make the cluster mount the file system at `/gfs2-share` on all nodes, with a cloned group named `shared_vg`.
       From every node, create a file there: use the full host name of the node as its name and as its content.

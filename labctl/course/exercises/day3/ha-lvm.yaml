@@ -309,6 +309,7 @@ checks:
     found:
       en: the group ha_lvm_sdc has not mounted ha_lvm_vg_sdc/ha_lvm_lv_sdc at /home/lvm_sdc on node3
       ko: ha_lvm_sdc 그룹이 node3의 /home/lvm_sdc에 ha_lvm_vg_sdc/ha_lvm_lv_sdc 볼륨을 마운트하지 않았습니다
+    quote: '.+'
     point:
       en: "Practice: the second volume is mounted on node3"
       ko: "연습: 두 번째 볼륨이 node3에 마운트되어 있습니다"

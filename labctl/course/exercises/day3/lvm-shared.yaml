@@ -23,6 +23,7 @@ tasks:
     ko: >-
       클러스터가 모든 노드에서 DLM과 lvmlockd를 실행하게 하세요. `locking` 그룹의 클론으로 만들고, systemd가 시작하게
       하지는 마세요. 쿼럼이 없으면 실행 중인 리소스를 유지하고 새로 시작하지 않도록(`freeze`) 설정하세요.
+    also_checks: [locked]
   - en: Create a shared volume group `vg_shared` on the disk `{disk.sdb}`, with a volume `lv_shared` of 1 GiB.
     ko: "`{disk.sdb}` 디스크에 공유 볼륨 그룹 `vg_shared`를 만들고, 그 안에 1GiB 볼륨 `lv_shared`를 만드세요."
     builds_on: [1, 2]
@@ -225,6 +226,7 @@ checks:
     found:
       en: this node has no shared lock on a volume
       ko: 이 노드에 볼륨의 공유 잠금이 없습니다
+    quote: '^LK LV .*'
     requires: [active]
     point:
       en: Every node has a shared lock on the volume

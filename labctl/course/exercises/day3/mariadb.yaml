@@ -22,6 +22,7 @@ tasks:
       디스크(`{disk.sdb}`), `{vip.mariadb}` 주소, 서버(`systemd:mariadb`)입니다.
   - en: Make the server listen only on the address `{vip.mariadb}`, port `3306`.
     ko: 서버가 `{vip.mariadb}` 주소의 `3306` 포트에서만 접속을 받게 하세요.
+    also_checks: [everywhere]
   - en: >-
       Create the database `course` with the table `visits`, which has the columns `id` (auto-increment) and `note`.
       Create the user `course` with the password `course`. Grant this user all privileges on the database, from any

@@ -248,8 +248,8 @@ checks:
     requires: [sql]
     run: |
       PATH={path.postgresql_bin}:$PATH  # Debian's psql is a slow wrapper
-      psql postgresql://course:course@{vip.mariadb}/course -c '' ||
-        problem "course cannot log in from this node" "이 노드에서 course 사용자가 로그인할 수 없습니다"
+      error=$(psql postgresql://course:course@{vip.mariadb}/course -c '' 2>&1) ||
+        problem "course cannot log in from this node: $error" "이 노드에서 course 사용자가 로그인할 수 없습니다: $error"
       ! psql postgresql://course:wrong@{vip.mariadb}/course -c '' ||
         problem "the server also accepts a wrong password" "서버가 틀린 암호도 받아들입니다"
       ! psql --no-password -h {vip.mariadb} -U {value.postgresql_user} -d postgres -c '' ||

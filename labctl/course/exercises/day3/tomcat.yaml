@@ -162,25 +162,13 @@ checks:
     task: 1
     on: node4
     requires: [address, together]
-    run: |
-      # a server that has just started refuses at first, or lets callers wait
-      began=$(cibadmin --query --xpath "//lrm_resource[@id='tomcat']/lrm_rsc_op[@id='tomcat_last_0']" |
-        sed -n 's/.* last-rc-change="\([0-9]*\)".*/\1/p' | sort -n | tail -n 1)
-      until curl -sS --fail --max-time 30 http://{vip.web}:8080/course/ 2>&1; do
-        case $? in 7|28) ;; *) break ;; esac
-        [ "$(date +%s)" -lt $((${began:-0} + {pace.start})) ] || break
-        sleep 1
-      done
-      echo
-      for id in $(crm_mon --output-as=xml | sed -n 's/.*<resource id="\([^"]*\)" resource_agent="[^"]*:IPaddr.*/\1/p'); do
-        [ "$(crm_resource --resource "$id" --get-parameter ip)" != {vip.web} ] ||
-          echo "at: $(crm_resource --resource "$id" --locate --quiet)"
-      done
+    script: scripts/tomcat-check-page.sh
     timeout: 180
     matches: '\b(node\d+\.[\w.-]+\w)\b.*^at: \1$'
     found:
       en: http://{vip.web}:8080/course/ does not answer with the full name of the node that has the address
       ko: http://{vip.web}:8080/course/ 의 응답에 주소가 있는 노드의 전체 이름이 없습니다
+    quote: '.+'
     point:
       en: The page shows the name of the node that answers
       ko: 페이지에 응답하는 노드의 이름이 있습니다
@@ -214,11 +202,13 @@ checks:
     any: true
     run: |
       type=$(crm_resource --resource tomcat --query-xml | sed -n 's/.*<primitive.* type="\([^"]*\)".*/\1/p' | head -n 1)
+      echo "type=$type"
       # A unit of the learner's own may have any name.
       [[ $type = tomcat* ]] || systemctl status --full --lines=0 -- "${type:?}" | grep -qF catalina.startup
     found:
       en: the cluster has no resource named tomcat that runs Tomcat
       ko: 클러스터에 Tomcat을 실행하는 tomcat 리소스가 없습니다
+    quote: '^type=.+'
     point:
       en: The resource tomcat runs the server
       ko: tomcat 리소스가 서버를 실행합니다
@@ -340,6 +330,18 @@ near_miss:
       - {on: node1, run: "crm_resource --resource app --ban --node {node1.hostname}", settle: true}
     fails: free
     says: cannot run on node1
+  - why:
+      en: The page has a mistake in its Java code.
+      ko: 페이지의 Java 코드에 오류가 있습니다.
+    after: solution
+    steps:
+      - on: [node1, node2, node3]
+        run: |
+          mkdir -p {path.tomcat_webapps}/course
+          echo '<%= hostname %>' >{path.tomcat_webapps}/course/index.jsp
+        until: curl -sI http://{vip.web}:8080/course/ | grep -q '^HTTP/1.1 500'
+    fails: page
+    says: "HTTP 500 | Unable to compile"
 debrief:
   remember:
     en: >-

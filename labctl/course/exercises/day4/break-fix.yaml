@@ -113,13 +113,16 @@ checks:
       # Only the letters count, so that "Maintenance mode" is the same as maintenance-mode.
       letters() { LC_ALL=C tr -cd 'a-zA-Z' | tr '[:upper:]' '[:lower:]'; }
       answer=$(letters </root/cause)
+      given=$(head -c 80 </root/cause)
+      echo "$given"
       [ "$answer" ] || problem "/root/cause contains none of the listed words" "/root/cause에 목록의 단어가 없습니다"
       echo '{case.names}' | tr -d ' -' | tr , '\n' | grep -qxF "$answer" ||
-        problem "the answer in /root/cause is not one of the listed words" "/root/cause에 적힌 답은 목록에 있는 단어가 아닙니다"
+        problem "the answer in /root/cause is not one of the listed words: $given" "/root/cause에 적힌 답은 목록에 있는 단어가 아닙니다: $given"
       [ "$answer" = "$(echo '{case.name}' | letters)" ]
     found:
       en: the word in /root/cause is not the cause
       ko: /root/cause에 적힌 단어는 원인이 아닙니다
+    quote: '.+'
     point:
       en: /root/cause names the cause
       ko: /root/cause에 원인이 있습니다
@@ -134,6 +137,7 @@ checks:
     found:
       en: a customer on node4 does not get the list of orders up to order 500
       ko: node4의 고객이 order 500까지의 주문 목록을 받지 못합니다
+    quote: '.+'
     point:
       en: Customers reach http://{vip.web}:8000/orders
       ko: 고객이 http://{vip.web}:8000/orders 주소로 접속할 수 있습니다
@@ -233,10 +237,11 @@ checks:
   - id: kept
     type: command
     task: 3
-    run: seq -f 'order %g' 500 | cmp - /var/lib/shop/orders
+    run: seq -f 'order %g' 500 | diff - /var/lib/shop/orders
     found:
       en: /var/lib/shop/orders does not have the original 500 orders
       ko: /var/lib/shop/orders에 원래의 주문 500개가 그대로 있지 않습니다
+    quote: '^([<>]|diff:) .*'
     point:
       en: All 500 orders are there
       ko: 주문 500건이 모두 있습니다
@@ -284,6 +289,15 @@ near_miss:
         run: echo '{case.names}' | tr -s ', ' '\n' | grep -vxF '{case.name}' | sed -n 1p >/root/cause
     fails: cause
     says: is not the cause
+  - why:
+      en: The last orders on node2 were deleted.
+      ko: node2에서 마지막 주문들을 지웠습니다.
+    after: solution
+    steps:
+      - on: node2
+        run: sed -i '499,$d' /var/lib/shop/orders
+    fails: kept
+    says: order 499
 debrief:
   remember:
     en: Write down what you see before you change anything. Then remove the cause, not only the symptom.

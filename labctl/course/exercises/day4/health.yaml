@@ -31,6 +31,7 @@ tasks:
       Free the space on node2: delete `/srv/spool/old.log`. `web` prefers node2 and must return there automatically.
     ko: node2의 `/srv/spool/old.log`를 지워 공간을 확보하세요. node2를 선호하는 `web`이 자동으로 돌아와야 합니다.
     builds_on: [1]
+    also_checks: [away]
   - en: >-
       The data centre reports that the CPU of node3 is overheating. None of your agents can detect this. Set the
       health of node3 to `red` yourself, so that `db` moves to another node.
@@ -38,6 +39,7 @@ tasks:
       데이터 센터에서 node3의 CPU가 과열되었다고 연락이 왔습니다. 지금 있는 에이전트로는 감지할 수 없습니다. 직접
       node3의 상태를 `red`로 설정해서 `db`가 다른 노드로 옮겨 가게 하세요.
     builds_on: [2]
+    also_checks: [obeyed]
 hints:
   - en: >-
       The health of a node is a node attribute whose name starts with `#health`. The agent `ocf:pacemaker:SysInfo`
@@ -63,11 +65,13 @@ hints:
   - en: >-
       The commands for the clone: `pcs resource create room ocf:pacemaker:SysInfo disks=/srv/spool disk_unit=M
       min_disk_free=16M op monitor interval=10s --disabled`, `pcs resource clone room meta
-      allow-unhealthy-nodes=true` and `pcs resource enable room`.
+      allow-unhealthy-nodes=true` and `pcs resource enable room`. `pcs resource update room OPTION=VALUE` corrects an
+      existing resource.
     ko: >-
       클론을 만드는 명령: `pcs resource create room ocf:pacemaker:SysInfo disks=/srv/spool
       disk_unit=M min_disk_free=16M op monitor interval=10s --disabled`, `pcs resource clone room meta
-      allow-unhealthy-nodes=true`, `pcs resource enable room`
+      allow-unhealthy-nodes=true`, `pcs resource enable room`. 이미 있는 리소스는 `pcs resource update room 옵션=값`
+      명령으로 고칩니다.
     tasks: [1]
   - en: >-
       `attrd_updater` sets an attribute of any node, with the options `--name`, `--update` and `--node`. In the shell,
@@ -231,6 +235,7 @@ checks:
     found:
       en: web is not running on node2
       ko: web이 node2에서 실행되고 있지 않습니다
+    quote: 'web is .*'
     point:
       en: /srv/spool on node2 has free space again, and web has returned
       ko: node2의 /srv/spool에 다시 남은 공간이 있고 web이 돌아왔습니다
@@ -247,6 +252,7 @@ checks:
     found:
       en: db is not running on another node
       ko: db가 다른 노드에서 실행되고 있지 않습니다
+    quote: 'db is .*'
     point:
       en: The health of node3 is red, and db is running on another node
       ko: node3의 상태가 red이고 db는 다른 노드에서 실행됩니다

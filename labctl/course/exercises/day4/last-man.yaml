@@ -26,6 +26,7 @@ tasks:
     ko: 모든 노드를 멈췄다가 시작하면, 네 노드가 동시에 모일 때까지 쿼럼을 갖지 않게 하세요.
   - en: Bring all four nodes online with these options.
     ko: 이 옵션을 적용한 상태에서 네 노드가 모두 online이 되게 하세요.
+    also_checks: [recount, tie, wait]
 hints:
   - en: "`man 5 votequorum` explains the options, `pcs quorum update --help` lists them. The window is in milliseconds."
     ko: "각 옵션은 `man 5 votequorum` 명령으로, 옵션 목록은 `pcs quorum update --help` 명령으로 볼 수 있습니다. window의 단위는 밀리초입니다."
@@ -116,6 +117,7 @@ checks:
     found:
       en: auto_tie_breaker is not in force
       ko: auto_tie_breaker가 적용되지 않았습니다
+    quote: '^Flags:.*'
     point:
       en: One of the last two nodes continues alone
       ko: 마지막 두 노드 중 하나가 혼자 계속 동작합니다
@@ -130,6 +132,7 @@ checks:
     found:
       en: wait_for_all is not in force
       ko: wait_for_all이 적용되지 않았습니다
+    quote: '^Flags:.*'
     point:
       en: After a stop of all nodes the cluster waits for all of them
       ko: 모두 멈췄다가 시작하면 모든 노드를 기다립니다

@@ -141,8 +141,8 @@ checks:
       # In the C locale, a Korean particle is no part of the name before it.
       named() { sed -E 's/노드 ?([0-9])/ node\1/g' /root/failure | LC_ALL=C grep -aoiwE "$1" | tr '[:upper:]' '[:lower:]' | sort -u; }
       echo "$(named 'cache|db|mail|web') $(named 'node[0-9]+')" | sha256sum --status --check /var/lib/course-failure ||
-        problem "/root/failure does not name exactly the resource that failed and its node" \
-          "/root/failure에 실패한 리소스와 그 노드만 정확히 적혀 있지 않습니다"
+        problem "/root/failure does not name exactly the resource that failed and its node; it has: $(head -c 200 /root/failure)" \
+          "/root/failure에 실패한 리소스와 그 노드만 정확히 적혀 있지 않습니다. 파일의 내용: $(head -c 200 /root/failure)"
     point:
       en: /root/failure names the resource that failed, and its node
       ko: /root/failure에 실패한 리소스와 그 노드가 적혀 있습니다
@@ -160,8 +160,12 @@ checks:
     requires: [members]
     run: |
       {include:scripts/logging-functions.sh}
-      has_open corosync /var/log/ha/corosync.log ||
-        problem "the running corosync does not use this file" "실행 중인 corosync가 이 파일을 쓰지 않습니다"
+      if ! has_open corosync /var/log/ha/corosync.log; then
+        used=$(open_logs corosync)
+        lines=$(grep -E '^\s*(to_)?logfile\s*:' /etc/corosync/corosync.conf)
+        problem "the running corosync writes to ${used:-no file}; corosync.conf has: ${lines:-no logfile}" \
+          "실행 중인 corosync가 쓰는 파일: ${used:-없음}. corosync.conf의 설정: ${lines:-없음}"
+      fi
       [[ $(setting to_logfile) =~ ^(yes|on)$ ]] || problem "to_logfile is off" "to_logfile이 꺼져 있습니다"
       [ -s /var/log/ha/corosync.log ] || problem "the file is empty" "파일이 비어 있습니다"
     point:
@@ -175,10 +179,11 @@ checks:
     run: |
       {include:scripts/logging-functions.sh}
       has_open pacemakerd /var/log/ha/pacemaker.log ||
-        problem "the running Pacemaker does not use this file" "실행 중인 Pacemaker가 이 파일을 쓰지 않습니다"
+        pacemaker_problem PCMK_logfile "the running Pacemaker does not use this file" "실행 중인 Pacemaker가 이 파일을 쓰지 않습니다"
+      modes=$(stat -L -c '%n: %A %U:%G' /var/log/ha /var/log/ha/pacemaker.log)
       has_open pacemaker-contr /var/log/ha/pacemaker.log ||
-        problem "pacemaker-controld, which runs as hacluster, has not opened the file" \
-          "hacluster 사용자로 실행되는 pacemaker-controld가 파일을 열지 않았습니다"
+        problem "pacemaker-controld, which runs as hacluster, has not opened the file ($modes)" \
+          "hacluster 사용자로 실행되는 pacemaker-controld가 파일을 열지 않았습니다($modes)"
     point:
       en: Pacemaker's daemons write to /var/log/ha/pacemaker.log
       ko: Pacemaker의 데몬이 /var/log/ha/pacemaker.log에 기록합니다
@@ -187,7 +192,9 @@ checks:
     type: command
     task: 4
     requires: [members]
-    script: scripts/logging-check-debug.sh
+    run: |
+      {include:scripts/logging-functions.sh}
+      {include:scripts/logging-check-debug.sh}
     point:
       en: Only the scheduler writes debug messages
       ko: 스케줄러만 디버그 메시지를 기록합니다
@@ -285,7 +292,7 @@ near_miss:
         run: echo PCMK_debug=yes >>{path.sysconfig}/pacemaker && systemctl restart pacemaker
       - {on: node1, run: "true", settle: true}
     fails: debug
-    says: all of Pacemaker's daemons
+    says: was started with PCMK_debug=yes
   - why:
       en: Only root can enter the directory on node4, so most of Pacemaker's daemons write no detail log there.
       ko: node4에서는 root만 디렉터리에 들어갈 수 있어서 Pacemaker의 데몬 대부분이 상세 로그를 쓰지 못합니다.

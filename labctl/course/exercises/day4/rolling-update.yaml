@@ -34,6 +34,7 @@ tasks:
       채로 두세요.
   - en: Return every node to the cluster. At the end, all must be online and able to run the shop.
     ko: 모든 노드를 클러스터에 복귀시키세요. 마지막에는 모두 online이고 쇼핑몰을 실행할 수 있어야 합니다.
+    also_checks: [rebooted]
 hints:
   - en: >-
       Do the same for each node in turn: move its resources away, update it, reboot it, wait until it is back, and let

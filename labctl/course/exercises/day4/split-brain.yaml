@@ -18,6 +18,7 @@ tasks:
     ko: >-
       `db`가 중지되어 있으면 두 노드의 중요도는 같습니다. 이때 서로 연결이 끊기면 node1이 살아남고 node2가 펜싱되게
       하세요.
+    also_checks: [winner]
   - en: While `db` runs, make the node that runs it survive, whichever of the two it is.
     ko: "`db`가 실행 중이면 두 노드 중 어디에 있든 그 노드가 살아남게 하세요."
   - en: >-

@@ -201,6 +201,7 @@ checks:
     found:
       en: web is not running on node2
       ko: web이 node2에서 실행되고 있지 않습니다
+    quote: '.+'
     point:
       en: web is running on node2
       ko: web이 node2에서 실행 중입니다

@@ -30,6 +30,7 @@ tasks:
     ko: >-
       둘째 클러스터에서는 두 노드의 연결이 끊기면 node3만 계속 동작하고 node4는 계속 동작하지 않게
       하세요(`auto_tie_breaker`).
+    also_checks: [proof]
   - en: >-
       In both clusters, make a node that starts alone wait without quorum until it has seen the other node
       (`wait_for_all`).
@@ -136,6 +137,7 @@ checks:
     found:
       en: "two_node is not enabled: 2Node is missing in Flags"
       ko: two_node가 켜져 있지 않습니다. Flags에 2Node가 없습니다
+    quote: '^Flags:.*'
     point:
       en: In the first cluster, either node can continue alone
       ko: 첫째 클러스터에서는 어느 노드든 혼자 계속 동작할 수 있습니다
@@ -151,6 +153,7 @@ checks:
     found:
       en: "auto_tie_breaker is not enabled: AutoTieBreaker is missing in Flags"
       ko: auto_tie_breaker가 켜져 있지 않습니다. Flags에 AutoTieBreaker가 없습니다
+    quote: '^Flags:.*'
     point:
       en: In the second cluster, auto_tie_breaker decides a tie
       ko: 둘째 클러스터에서는 표가 같을 때 auto_tie_breaker가 결정합니다
@@ -165,6 +168,7 @@ checks:
     found:
       en: "wait_for_all is not enabled: WaitForAll is missing in Flags"
       ko: wait_for_all이 켜져 있지 않습니다. Flags에 WaitForAll이 없습니다
+    quote: '^Flags:.*'
     point:
       en: wait_for_all is enabled in both clusters
       ko: 두 클러스터 모두 wait_for_all이 켜져 있습니다

@@ -11,9 +11,9 @@ no_device() {
   problem "$name: no fence device has $node in its pcmk_host_list${lists:+ (the lists have: $lists)}" \
     "$name: pcmk_host_list에 $node 이름이 있는 펜스 장치가 없습니다${lists:+(목록에 있는 이름: $lists)}"
 }
-for pair; do
+examine() {
   node=${pair%/*} name=${pair%%.*} port=${pair#*/}
-  test "$node" != "$(uname -n)" || continue
+  test "$node" != "$(uname -n)" || return 0
   found=$(devices "$node")
   test -n "$found" || no_device
   for device in $found; do
@@ -31,4 +31,10 @@ for pair; do
       problem "$name: its device $device has pcmk_reboot_action=$given, so the node would not restart" \
         "$name: 이 노드의 $device 장치는 pcmk_reboot_action=$given 설정 때문에 노드를 다시 켜지 않습니다"
   done
+}
+# `problem` ends only the subshell, so every node with a mistake is reported.
+status=0
+for pair; do
+  (examine) || status=1
 done
+exit $status

@@ -1,11 +1,20 @@
 # These functions need report.sh.
+# Prints the target, the address and the CHAP settings of each of the node's records.
+records() {
+  iscsiadm -m node -o show --show 2>/dev/null | awk -F ' = ' '
+    $1 == "node.name" { target = $2 }
+    $1 ~ /^node\.session\.auth\.(authmethod|username|password)$/ { sub(/.*\./, "", $1); chap = chap " " $1 "=" $2 }
+    $1 == "node.conn[0].address" { address = $2 }
+    /^# END RECORD/ { print target " (" address "," chap ")"; chap = "" }'
+}
 report_sessions() {
   local sessions
   sessions=$(iscsiadm -m session -P 1 2>/dev/null | awk '
     /Current Portal:/ { portal = $3; sub(/,.*/, "", portal) }
     /Iface Initiatorname:/ { name = $3 }
     /iSCSI Session State:/ { print portal " (" name ", " $4 ")" }')
-  [ "$sessions" ] || problem "the node has no iSCSI session" "노드에 iSCSI 세션이 없습니다"
+  [ "$sessions" ] ||
+    report "the node has no iSCSI session; its records are" "노드에 iSCSI 세션이 없습니다. 노드의 레코드" "$(records)"
   report "the node's sessions are" "노드의 세션" "$sessions"
 }
 # Prints the size of each disk of all sessions.

@@ -19,4 +19,5 @@ file=$(crm_resource --resource greeter --get-parameter file --quiet 2>/dev/null)
 file=${file:-/run/greeter}
 compare greeter test -e "$file"
 [ ! -e "$file" ] || grep --quiet "$(hostname -s)" "$file" ||
-  problem "$file does not contain the name of the node" "$file 파일에 노드 이름이 없습니다"
+  problem "$file does not contain the name of the node, but \"$(head -c 80 "$file")\"" \
+    "$file 파일에 노드 이름이 없습니다. 파일의 내용: \"$(head -c 80 "$file")\""

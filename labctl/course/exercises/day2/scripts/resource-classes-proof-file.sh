@@ -6,10 +6,11 @@ agent() {
 greets() {
   local written
   agent start
-  written=$(cat "$1" 2>/dev/null)
+  written=$(cat "$1" 2>&1)
   agent stop
   [[ $written == *$(hostname -s)* ]] ||
-    problem "after the start, $1 does not contain the name of the node" "start 후에 $1 파일에 노드 이름이 없습니다"
+    problem "after the start, $1 does not contain the name of the node (seen: ${written:-an empty file})" \
+      "start 후에 $1 파일에 노드 이름이 없습니다(확인한 내용: ${written:-빈 파일})"
 }
 OCF_RESKEY_file=/run/greeter-proof greets /run/greeter-proof
 # Where the default file exists, it belongs to the cluster's resource.

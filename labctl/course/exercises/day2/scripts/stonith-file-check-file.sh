@@ -16,6 +16,19 @@ port=$(parameter ipport)
 [ "$port" = {node4.bmc_port} ] ||
   problem "fence-node4 has ipport=${port:-623}, which is not the port of node4's BMC" \
     "fence-node4의 ipport=${port:-623} 값이 node4의 BMC 포트가 아닙니다"
+# require VALUE OPTION OLD_NAME: fence agents still accept the former names of their options.
+require() {
+  local given
+  given=$(parameter "$2")
+  given=${given:-$(parameter "$3")}
+  [ "$given" = "$1" ] || problem "fence-node4 has $2=$given, not $1" "fence-node4의 $2 값: $given (필요한 값: $1)"
+}
+require {bmc.address} ip ipaddr
+require {bmc.user} username login
+[ "$(parameter password_script)$(parameter passwd_script)" ] || require {bmc.password} password passwd
+lanplus=$(parameter lanplus)
+grep -qixE 'true|on|yes|1' <<<"$lanplus" ||
+  problem "fence-node4 does not use lanplus (lanplus=$lanplus)" "fence-node4가 lanplus를 쓰지 않습니다(lanplus=$lanplus)"
 crm_simulate -sL -x $CIB_file | grep -q 'fence-node4 allocation score on {node4.hostname}: -INFINITY' ||
   problem "no constraint in the file keeps fence-node4 away from node4" \
     "파일에 fence-node4가 node4에서 실행되지 않게 하는 제약 조건이 없습니다"

@@ -6,5 +6,6 @@ entries=$(lvm lvmdevices) || problem "there is no devices file" "장치 파일�
 listed=$(awk '$1 == "Device" { print $2 }' <<<"$entries" | xargs --no-run-if-empty realpath)
 for disk; do
   lsblk --raw --noheadings --output PATH "$disk" | grep -qxF "$listed" ||
-    problem "the devices file does not list $disk" "장치 파일에 $disk 디스크가 없습니다"
+    problem "the devices file does not list $disk; it has: ${listed:-nothing}" \
+      "장치 파일에 $disk 디스크가 없습니다. 현재 항목: ${listed:-없음}"
 done

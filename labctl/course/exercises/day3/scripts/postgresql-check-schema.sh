@@ -3,6 +3,9 @@ owner=$(sql 'SELECT pg_get_userbyid(datdba) FROM pg_database WHERE datname = cur
 [ "$owner" = course ] || problem "the owner of the database is $owner" "데이터베이스의 소유자: $owner"
 columns=$(sql "SELECT column_name, is_identity = 'YES' OR column_default LIKE 'nextval(%'
   FROM information_schema.columns WHERE table_name = 'visits'")
-grep -qx 'id|t' <<<"$columns" || problem "id is not auto-increment" "id 열이 자동 증가가 아닙니다"
+if ! grep -qx 'id|t' <<<"$columns"; then
+  types=$(sql "SELECT column_name || ' ' || data_type FROM information_schema.columns WHERE table_name = 'visits'")
+  problem "visits has no auto-increment column id; its columns are: $types" "visits에 자동 증가하는 id 열이 없습니다. 현재 열: $types"
+fi
 names=$(cut -d '|' -f 1 <<<"$columns" | xargs)
 grep -q '^note|' <<<"$columns" || problem "visits has no column note, only: $names" "visits에 note 열이 없습니다. 현재 열: $names"

@@ -90,6 +90,16 @@ def require_start(resource, node):
         )
 
 
+def web_problem(option, english, korean):
+    """Exit with this finding about web, followed by the value of the meta attribute that decides it."""
+    value = output("crm_resource", "--resource", "web", "--meta", "--get-parameter", option).decode().strip()
+    if value:
+        problem(f"{english} ({option}={value})", f"{korean}({option}={value})")
+    problem(
+        f"{english} (web has no meta attribute {option})", f"{korean}(web에 {option} 메타 속성이 없습니다)"
+    )
+
+
 def failures(web_node, db_node):
     """Fail unless web leaves its node after two failures within 10 minutes, while db has no such limits."""
     # A wrong location rule may keep web away. Another check reports that, so it is left out here.
@@ -97,13 +107,29 @@ def failures(web_node, db_node):
         reset_locations("web", web_node)
     if not stays("web", web_node, fail_count=1):
         require_start("web", web_node)
-        problem("web would leave after its first failure", "web이 첫 번째 실패 후에 노드를 떠납니다")
+        web_problem(
+            "migration-threshold",
+            "web would leave after its first failure",
+            "web이 첫 번째 실패 후에 노드를 떠납니다",
+        )
     if stays("web", web_node, fail_count=2):
-        problem("web would stay after its second failure", "web이 두 번째 실패 후에도 노드에 남습니다")
+        web_problem(
+            "migration-threshold",
+            "web would stay after its second failure",
+            "web이 두 번째 실패 후에도 노드에 남습니다",
+        )
     if stays("web", web_node, fail_count=2, age=EXPIRY - MARGIN):
-        problem("the failures would be forgotten in less than 10 minutes", "10분이 되기 전에 실패를 잊습니다")
+        web_problem(
+            "failure-timeout",
+            "the failures would be forgotten in less than 10 minutes",
+            "10분이 되기 전에 실패를 잊습니다",
+        )
     if not stays("web", web_node, fail_count=2, age=EXPIRY + MARGIN):
-        problem("the failures would still count after 10 minutes", "10분이 지나도 실패가 남아 있습니다")
+        web_problem(
+            "failure-timeout",
+            "the failures would still count after 10 minutes",
+            "10분이 지나도 실패가 남아 있습니다",
+        )
     if not stays("db", db_node, fail_count=INFINITY - 1):
         require_start("db", db_node)
         if CIB.find("configuration/rsc_defaults//nvpair[@name='migration-threshold']") is not None:

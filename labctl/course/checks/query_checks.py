@@ -40,7 +40,7 @@ from labctl.nodes.probe_client import run_script
 from labctl.pacemaker.cib import xpaths
 from labctl.pacemaker.cib.configuration import read_configuration
 from labctl.pacemaker.cib.effective import effective_cib
-from labctl.pacemaker.cib.nearest import absent_entries, nearest_entries, surplus_entries
+from labctl.pacemaker.cib.nearest import absent_entries, missing_resource, nearest_entries, surplus_entries
 from labctl.pacemaker.logs.severity import is_warning, weight
 
 ASK_SECONDS = 15.0
@@ -370,17 +370,17 @@ def _cib_problems(env: ExerciseEnv, observed: ExerciseFacts, check: CibCheck) ->
         return [*custom_findings, surplus_entries(matches, xpath)]
     if not matches and (wrong_values := _actual_values(search, xpath)):
         return [*custom_findings, *wrong_values]
-    similar_entries = _entries_instead(observed.facts_by_responding_node[node.name], xpath)
-    no_match = custom_findings or [Text("the cluster configuration has no matching entry")]
-    return [*no_match, *similar_entries]
+    return _too_few_entries(observed.facts_by_responding_node[node.name], xpath, custom_findings)
 
 
-def _entries_instead(facts: NodeFacts, xpath: str) -> list[str]:
-    """Describe the entries that come closest to the XPath, or else say which of its parts are absent."""
+def _too_few_entries(facts: NodeFacts, xpath: str, custom_findings: list[str]) -> list[str]:
+    """Say what the CIB lacks, and describe the entries that come closest to the XPath."""
+    no_match = Text("the cluster configuration has no matching entry")
     configuration = read_configuration(facts.configuration_xml)
     if configuration is None:
-        return []
-    return nearest_entries(configuration, xpath) or absent_entries(configuration, xpath)
+        return custom_findings or [no_match]
+    lack = custom_findings or [missing_resource(configuration, xpath) or no_match]
+    return [*lack, *(nearest_entries(configuration, xpath) or absent_entries(configuration, xpath))]
 
 
 def _actual_values(search: Callable[[str], list[ET.Element]], xpath: str) -> list[str]:

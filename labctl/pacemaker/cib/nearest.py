@@ -18,6 +18,7 @@ LITERAL: Final = re.compile(r"""(["'])(.*?)\1""")
 ELEMENT_NAME: Final = re.compile(r"(?<![@\w-])[\w-]+")
 ATTRIBUTE_NAME: Final = re.compile(r"@([\w-]+)")
 OPTION_NAME: Final = re.compile(r"""nvpair\[@name=["']([\w-]+)["']""")
+RESOURCE_ID: Final = re.compile(r"""(?:primitive|group|clone)\[@id=["']([\w.-]+)["']\]""")
 # Many entries have such values, so they do not tell which entry a query means.
 COMMONPLACE: Final = re.compile(r"-?\d*|true|false|ocf")
 # Every cluster has elements of these types, so one is only shown if it shares a name with the query.
@@ -63,6 +64,13 @@ def nearest_entries(cib: CibConfiguration, xpath: str) -> list[str]:
             ranked.append((len(shared), text))
     most_shared = max((shared_count for shared_count, _ in ranked), default=0)
     return [text for shared_count, text in ranked if shared_count == most_shared][:MAX_ENTRIES]
+
+
+def missing_resource(cib: CibConfiguration, xpath: str) -> str:
+    """Say that a resource which the XPath requires by its id does not exist; "" if there is no such one."""
+    existing = {entry.get("id") for entry in cib.element.iter() if entry.tag in RESOURCE_TAGS}
+    missing = [name for name in RESOURCE_ID.findall(xpath) if name not in existing]
+    return Text("the cluster has no resource {name}", name=missing[0]) if missing else ""
 
 
 def absent_entries(cib: CibConfiguration, xpath: str) -> list[str]:

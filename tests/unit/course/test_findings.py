@@ -21,7 +21,7 @@ from labctl.course.files.variables import fill
 from labctl.guest.initiator import records
 from labctl.nodes.facts import Unit
 from labctl.pacemaker.cib.configuration import CibConfiguration
-from labctl.pacemaker.cib.nearest import absent_entries, surplus_entries
+from labctl.pacemaker.cib.nearest import absent_entries, missing_resource, surplus_entries
 from tests.fakes.recorded import edited
 from tests.unit.course.test_attempt import check, engine, here, host, made  # noqa: F401
 from tests.unit.course.test_checks import observed
@@ -112,6 +112,11 @@ CIB = CibConfiguration(
 )
 def test_a_query_without_a_similar_entry_shows_what_exists(xpath, finding):
     assert absent_entries(CIB, xpath) == [finding]
+
+
+def test_a_resource_that_is_required_by_its_id_is_missed():
+    assert missing_resource(CIB, '//primitive[@id="db"]/*') == "the cluster has no resource db"
+    assert missing_resource(CIB, "//primitive[@id='web'][@type='apache']") == ""
 
 
 def test_surplus_entries_are_named():

@@ -25,6 +25,7 @@ tasks:
     ko: >-
       세 노드에서 chronyd를 새 설정으로 실행하고 부팅할 때도 시작되게 하세요. 그런 다음 `{node4.hostname}`에 동기화될
       때까지 기다리세요.
+    builds_on: [1]
 hints:
   - en: >-
       The configuration file is `{path.chrony_conf}`. Remove the pool in it: its servers are on the internet, which a

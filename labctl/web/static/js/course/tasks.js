@@ -14,7 +14,8 @@ function markOf(number, live, graded) {
   const [now, last] = [live, graded].map((marks) => marks?.tasks.find((task) => task.number === number));
   // One of its checks has failed during a test of another task, e.g. on another node.
   const failedTest = graded?.points.some((point) => point.status === "failed" && skipped(live, point));
-  if (now?.state === "done" && last?.state === "blocked" && last.status === "failed" && failedTest) return last;
+  if (now?.state === "done" && last?.state === "blocked" && last.status === "failed" && failedTest)
+    return last;
   if (now && now.state !== "ready") return now;
   return last?.state === "done" || last?.problems.some((problem) => skipped(live, problem))
     ? last

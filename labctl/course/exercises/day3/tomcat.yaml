@@ -341,7 +341,7 @@ near_miss:
           echo '<%= hostname %>' >{path.tomcat_webapps}/course/index.jsp
         until: curl -sI http://{vip.web}:8080/course/ | grep -q '^HTTP/1.1 500'
     fails: page
-    says: "HTTP 500 | Unable to compile"
+    says: "seen: HTTP 500"
 debrief:
   remember:
     en: >-

@@ -9,9 +9,12 @@ until answer=$(curl -sS --max-time 30 --write-out '\n%{http_code}' http://{vip.w
 done
 status=${answer##*$'\n'} page=${answer%$'\n'*}
 if [[ $status = [345]* ]]; then
-  # Tomcat's error page has the reason in one paragraph.
+  # Tomcat's error page has the reason in a paragraph, and a compiler's errors before the stack trace.
   echo "HTTP $status"
-  python3 -c 'import html, re, sys; print(*map(html.unescape, re.findall("(?s)<b>Message</b>(.*?)</p>", sys.stdin.read())))' <<<"$page"
+  python3 -c 'import html, re, sys
+page = sys.stdin.read()
+reasons = re.findall("(?s)(An error occurred at line.*?)Stacktrace", page) or re.findall("(?s)<b>Message</b>(.*?)</p>", page)
+print(html.unescape(reasons[0]) if reasons else "")' <<<"$page"
   exit 1
 fi
 echo "$page"

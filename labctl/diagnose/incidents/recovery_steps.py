@@ -82,6 +82,12 @@ def milestones_of(
     fence_decided_at = min((record.at for record in draft.of(events.FenceDecided)), default=math.inf)
     fenced_at = min((record.at for record in draft.fencings), default=-math.inf)
     previous_at = draft.origin.at
+
+    def wait_until(began: float) -> list[Milestone]:
+        """Return a wait since the last milestone, if there was one. A pending fencing is no wait."""
+        end = began if fence_results else min(began, fence_decided_at)
+        return [Milestone(end, "wait")] if end - previous_at > MIN_WAIT_SECONDS else []
+
     for record in sorted([*(step.record for step in draft.steps), *more], key=TIME):
         kind = _kind_of_action(record) or ("detect" if record is detection else None)
         if kind is None or (kind != "detect" and resource_of(record) in devices):
@@ -92,8 +98,7 @@ def milestones_of(
         if earlier_result and _repeats_fencing(record, earlier_result):
             continue
         if kind != "detect" and record.at - previous_at > MIN_WAIT_SECONDS:
-            began = _action_began(record, index, previous_at, earlier_result)
-            milestones += _wait(previous_at, began)
+            milestones += wait_until(_action_began(record, index, previous_at, earlier_result))
         if kind == "fence":
             fence_results[node_of(record)] = record
         milestones.append(Milestone(record.at, kind, record))
@@ -101,7 +106,7 @@ def milestones_of(
     # A plan whose first result is still to come has also ended a wait.
     last_plan = draft.plans[-1] if draft.plans else None
     if last_plan and any(not action.event.is_blocked for action in last_plan.actions):
-        milestones += _wait(previous_at, last_plan.at)
+        milestones += wait_until(last_plan.at)
     return milestones
 
 
@@ -185,8 +190,3 @@ def _action_began(
             return request.at
     # A further result that the scheduler has not asked for is e.g. an administrator's confirmation.
     return result.at if earlier_fence_result else -math.inf
-
-
-def _wait(start: float, end: float) -> list[Milestone]:
-    """Return the milestone of a wait in this period, if it is long enough for one."""
-    return [Milestone(end, "wait")] if end - start > MIN_WAIT_SECONDS else []

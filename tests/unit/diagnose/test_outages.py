@@ -199,6 +199,15 @@ def test_the_time_after_a_failed_fencing_is_a_wait(retry):
     assert totals(failover) == {"detect": 6, "fence": fence, "wait": wait, "start": 1}
 
 
+def test_a_late_plan_of_the_minority_does_not_make_a_delayed_fencing_a_wait():
+    minority = [(106, "node1", left("2 3 4"), NO_QUORUM), (115, "node1", *plan("Stop web ( node1 )"))]
+    split = [done(1, "start", "web", "node1"), *FAILED_START[:3], *minority]
+    assert [phase.kind for phase in timeline(split, now=120)[0].phases] == ["detect", "fence"]
+    rest = [done(121, "stop", "web", "node1"), (130, "node2", fenced("node1", "node2"))]
+    [failover] = timeline([*split, *rest, *(done(131, "start", name, "node2") for name in ("ip", "web"))])
+    assert (failover.outage, "wait" in totals(failover)) == (31, False)
+
+
 def test_a_start_ends_the_outage_although_a_later_loss_of_power_has_discarded_its_line(tmp_path):
     entries = [
         (1, "node3", member("node3")),

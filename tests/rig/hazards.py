@@ -32,6 +32,7 @@ HAZARDS = {
     "only BMCs": Hazard("fencing.shared_power", "sap-hana", "fence_ipmilan", "fence_idrac"),
     "power cycle": Hazard("fencing.unsafe_option", "sap-hana", "list=oak", "list=oak method=cycle", True),
     "copied address": Hazard("fencing.wrong_target", "sap-hana", "192.0.2.12", "192.0.2.11"),
+    "copied service address": Hazard("resource.held_twice", "sap-enqueue", "113.11", "113.10"),
     "no unfencing": Hazard(
         "fencing.no_unfencing",
         "galera",

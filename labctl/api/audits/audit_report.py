@@ -16,6 +16,7 @@ from labctl.api.audits.audit_result import (
     ServiceSummary,
 )
 from labctl.base.text import Joined, Text, listed
+from labctl.diagnose.audit.rules.exclusive import HELD_TWICE
 
 TWIN_SETUP = ("labctl import", "labctl up")
 Row = TypeVar("Row", ServicePrediction, ServiceSummary)
@@ -29,6 +30,8 @@ def headline(result: Audit) -> str:
         return Text("The change adds an error.")
     if errors:
         worst_error = errors[0]  # the findings are sorted from worst to best
+        if worst_error.id == HELD_TWICE:
+            return Text("Two nodes can hold the same device or address.")
         is_from_scenario = bool(worst_error.failure)
         harms_only_after_failure = is_from_scenario or worst_error.id.startswith("fencing.")
         if harms_only_after_failure:

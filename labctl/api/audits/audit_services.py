@@ -17,7 +17,7 @@ from labctl.api.audits.audit_result import (
 )
 from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.audit import advice
-from labctl.diagnose.audit.defects import ClusterDefects
+from labctl.diagnose.audit.defects import ClusterDefects, RuleRejection
 from labctl.diagnose.audit.rules.monitors import NO_MONITOR
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.audit.simulation.baseline import AuditedService, Baseline
@@ -114,20 +114,16 @@ class ServiceVerdicts:
         rejections = self._defects.of_service(service.id)
         # A weakness is a single failure that the service does not survive.
         weaknesses = self._weaknesses_by_service.get(service.id, [])
+        if self._defects.double_holders(service.id):
+            danger = Text("has a device or address that two nodes can hold at once")
+            return ServiceSummary(id=service.id, verdict="at-risk", message=danger)
         if any(rejection.defect.is_certain for rejection in rejections):
             return ServiceSummary(id=service.id, verdict="stopped", message=Text("cannot work as configured"))
         if not self.scenarios or any(map(_scheduler_has_failed, weaknesses)):
             return _not_judged(service.id)
-        tried_all_failures = self._tried_all_failures and service.id not in self._unmonitored
-        verdict, message = _worst_outcome(weaknesses, tried_all_failures=tried_all_failures)
-        # An address or storage that is tied to no service may be a part that this one lacks.
-        may_not_work = bool(rejections) or self._defects.may_lack_a_part(service.id)
-        if may_not_work and verdict not in ("at-risk", "down"):
-            verdict, message = "uncertain", Text("may not work as configured")
-        elif verdict == "survives" and self._may_rely_on_bad_fencing(service):
-            verdict, message = "uncertain", Text("can run on a node whose fencing may fail")
-        elif verdict == "survives" and not self._is_input_whole:
-            verdict, message = "uncertain", Text("may depend on the input that was left out")
+        verdict, message = _worst_outcome(weaknesses, tried_all_failures=self._tried_all_failures)
+        if verdict not in ("at-risk", "down") and (doubt := self._doubt(service, verdict)):
+            verdict, message = "uncertain", doubt
         failover, outage = self._failover(service)
         stays_down_by_design = any(weakness.design for weakness in weaknesses)  # it is auxiliary or confined
         if outage is None and stays_down_by_design:
@@ -136,11 +132,29 @@ class ServiceVerdicts:
             id=service.id, verdict=verdict, message=message, failover=failover, outage=outage
         )
 
-    def _may_rely_on_bad_fencing(self, service: AuditedService) -> bool:
-        """Tell whether a rule rejects the fencing of any node from which a service is not banned."""
+    def _doubt(self, service: AuditedService, verdict: OverallVerdict) -> str:
+        """Say why the simulations' verdict on a service cannot be relied on; empty if it can."""
+        rejections = self._defects.of_service(service.id)
+        fencing_rejections = self._fencing_rejections(service)
+        # An address or storage that is tied to no service may be a part that this one lacks.
+        if any(not entry.defect.setting for entry in rejections) or self._defects.may_lack_a_part(service.id):
+            return Text("may not work as configured")
+        if verdict == "survives" and any(not entry.defect.setting for entry in fencing_rejections):
+            return Text("can run on a node whose fencing may fail")
+        settings = dict.fromkeys(entry.defect.setting for entry in (*rejections, *fencing_rejections))
+        if names := [setting for setting in settings if setting]:
+            return Text("depends on {names}, which the audit does not model", names=listed(names, most=3))
+        if verdict == "survives" and service.id in self._unmonitored:
+            return Text("can fail without being noticed")
+        if verdict == "survives" and not self._is_input_whole:
+            return Text("may depend on the input that was left out")
+        return ""
+
+    def _fencing_rejections(self, service: AuditedService) -> list[RuleRejection]:
+        """Return the rules' objections to the fencing of the nodes from which a service is not banned."""
         baseline = self._run.baseline
         allowed_nodes = baseline.cluster.nodes.keys() - baseline.banned_nodes([service.id, *service.parts])
-        return bool(self._defects.of_fencing(allowed_nodes))
+        return self._defects.of_fencing(allowed_nodes)
 
     def _failover(self, service: AuditedService) -> tuple[str, OutageRange | None]:
         """Describe what happens to a service if its node loses power, and return that with the outage.

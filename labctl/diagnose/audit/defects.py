@@ -39,6 +39,7 @@ class ClusterDefects:
             if weakness.breach and weakness.breach.defect
         ]
         self._rejections = sorted(rejections, key=lambda rejection: not rejection.defect.is_certain)
+        self._cluster = baseline.cluster
         self._lock_users = baseline.lock_users
         self._by_service: dict[str, list[RuleRejection]] = {}
         for rejection in self._of_kind("resource"):
@@ -51,6 +52,14 @@ class ClusterDefects:
     def of_service(self, service: str) -> list[RuleRejection]:
         """Return the defects of a service, and of the resources without which it cannot run."""
         return self._by_service.get(service, [])
+
+    def double_holders(self, service: str) -> list[RuleRejection]:
+        """Return the findings that a part of this very service can be held on two nodes at once."""
+        return [
+            rejection
+            for rejection in self.of_service(service)
+            if rejection.defect.runs_twice and self._cluster.outermost(rejection.defect.name) == service
+        ]
 
     def may_lack_a_part(self, service: str) -> bool:
         """Tell whether an address or storage that is tied to no service may belong to this one."""
@@ -81,6 +90,10 @@ class ClusterDefects:
         """
         if verdict.outcome not in SURVIVED:
             return verdict
+        if double_holders := self.double_holders(verdict.service):
+            return ServiceVerdict(
+                verdict.service, "at-risk", verdict.nodes, causes=_as_causes(double_holders)
+            )
         must_recover = verdict.outcome == "recovers"
         resource_defects = self.of_service(verdict.service)
         fencing_defects = self.of_fencing(scenario.fenced)
@@ -99,7 +112,10 @@ class ClusterDefects:
             )
         if resource_defects and must_recover:
             # A resource that only might fail keeps the verdict, but becomes a condition of the recovery.
-            condition = Text("the finding {name} does no harm", name=resource_defects[0].rule)
+            first = resource_defects[0]
+            condition = Text("the finding {name} does no harm", name=first.rule)
+            if first.defect.setting:
+                condition = Text("{setting} does no harm", setting=first.defect.setting)
             return replace(verdict, conditions=(*verdict.conditions, condition))
         return verdict
 

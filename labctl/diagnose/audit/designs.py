@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Literal
 
 from labctl.diagnose.audit.simulation.baseline import AuditedService, Baseline
@@ -49,9 +49,14 @@ def _follows_a_replica(baseline: Baseline, service: AuditedService) -> bool:
 
 
 def _is_confined(baseline: Baseline, service: AuditedService) -> bool:
-    """Tell whether permanent location constraints allow a service on exactly one node.
+    """Tell whether a service is allowed on exactly one node."""
+    return len(allowed_nodes(baseline, service.parts) - baseline.cluster.guest_providers.keys()) == 1
 
-    The constraints of the resources with which it must be colocated count, too. A ban that `move` has left,
+
+def allowed_nodes(baseline: Baseline, primitives: Iterable[str]) -> set[str]:
+    """Return the nodes on which permanent location constraints allow all of these primitives.
+
+    The constraints of the resources with which they must be colocated count, too. A ban that `move` has left,
     or a rule on a changing attribute, is not permanent.
     """
 
@@ -59,14 +64,14 @@ def _is_confined(baseline: Baseline, service: AuditedService) -> bool:
         steps = baseline.links.primaries(primitive)
         return [step for step in steps if step.link.kind == "with" and step.link.is_needed]
 
-    reach = Reach(baseline.cluster, service.parts)
-    reach.extend(mandatory_colocations)  # follows them transitively from the service's primitives
+    reach = Reach(baseline.cluster, primitives)
+    reach.extend(mandatory_colocations)  # follows them transitively
     colocated_primitives = list(reach.step_by_primitive)  # its keys are the primitives that were reached
-    allowed_nodes = baseline.cluster.nodes.keys() - baseline.cluster.guest_providers.keys()
+    nodes = set(baseline.cluster.nodes)
     for obstacle in baseline.suspects.of(colocated_primitives):
         if obstacle.code in LOCATION_CAUSES and obstacle.keeps_off_nodes:
-            allowed_nodes -= _permanently_barred_nodes(baseline, obstacle)
-    return len(allowed_nodes) == 1
+            nodes -= _permanently_barred_nodes(baseline, obstacle)
+    return nodes
 
 
 def _permanently_barred_nodes(baseline: Baseline, obstacle: Suspect) -> set[str]:

@@ -9,6 +9,7 @@ from labctl.base.text import Text, listed
 from labctl.diagnose.audit import advice, remedies
 from labctl.diagnose.audit.comparison import Direction
 from labctl.diagnose.audit.root_causes import CauseKey, cause_key, root_causes
+from labctl.diagnose.audit.rules.monitors import NO_MONITOR
 from labctl.diagnose.audit.rules.rule import LISTED_VALUES, RuleBreach
 from labctl.diagnose.audit.rules.stopped import STOPPED
 from labctl.diagnose.audit.simulation.baseline import Baseline
@@ -54,7 +55,7 @@ class CauseGroup:
         """Whether this finding is a reason why a service is stopped, or may not survive a single failure."""
         for weakness in self.weaknesses:
             is_defect = weakness.breach is not None and weakness.breach.defect is not None
-            if weakness.id == STOPPED or is_defect:
+            if weakness.id in (STOPPED, NO_MONITOR) or is_defect:
                 return True
             is_of_single_failure = weakness.scenario is not None and not weakness.scenario.is_pair
             # Stopping both halves of an even split is safe, and does not count against a service.
@@ -274,6 +275,8 @@ def _finding_order(group: CauseGroup) -> tuple[int, ...]:
     defect = first.breach.defect if first.breach else None
     if defect and defect.kind == "resource" and defect.is_certain:  # as bad as a service that is stopped
         position_of_id = ORDER_OF_IDS.index(STOPPED)
+    elif defect and defect.runs_twice:
+        position_of_id = ORDER_OF_IDS.index(AT_RISK)
     else:
         position_of_id = ORDER_OF_IDS.index(first.id if first.id in ORDER_OF_IDS else OTHER_RULES)
     severity = SEVERITIES.index(first.severity)

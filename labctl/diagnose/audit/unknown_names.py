@@ -1,45 +1,24 @@
 """Names the words of a configuration that have no effect, because they are misspelt or name no node.
 
 Pacemaker ignores them, too, so the predictions hold. But they are predictions for another cluster than the
-one that the author had in mind.
+one that the author had in mind. rules/options.py checks the names and values of Pacemaker's own options.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
-from xml.etree import ElementTree as ET
+from collections.abc import Iterator
 
 from labctl.base.spelling import closest
 from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.audit.simulation.baseline import Baseline
-from labctl.labfile.parser.properties import KNOWN as PROPERTIES
 from labctl.pacemaker.agents.catalog import built_in_types
-from labctl.pacemaker.cib.configuration import META, PARAMETERS
+from labctl.pacemaker.cib.configuration import PARAMETERS
 from labctl.pacemaker.cib.policy import fence_hosts, plugin_hosts
 
 MAX_NAMES = 10
-# Pacemaker's include/crm/common/options.h, and the older names of the options for promotion.
-META_OPTIONS = frozenset({
-    "allow-migrate", "allow-unhealthy-nodes", "clone-max", "clone-min", "clone-node-max",
-    "container-attribute-target", "critical", "enabled", "failure-timeout", "globally-unique", "interleave",
-    "interval", "interval-origin", "is-managed", "maintenance", "master-max", "master-node-max",
-    "migration-threshold", "multiple-active", "notify", "on-fail", "ordered", "priority", "promotable",
-    "promoted-max", "promoted-node-max", "provides", "record-pending", "remote-addr", "remote-allow-migrate",
-    "remote-connect-timeout", "remote-node", "remote-port", "requires", "resource-stickiness", "role",
-    "start-delay", "target-role", "timeout",
-})  # fmt: skip
-# The parameters from which the audit learns which nodes a device fences, and when.
-DEVICE_PARAMETERS = frozenset({
-    "delay", "hostlist", "hostname", "pcmk_delay_base", "pcmk_delay_max", "pcmk_host_check", "pcmk_host_list",
-    "pcmk_host_map",
-})  # fmt: skip
-# The words that cluster properties and meta-attributes take as values, in lower case.
-OPTION_VALUES = frozenset({
-    "block", "demote", "false", "fence", "fencing", "freeze", "ignore", "infinity", "master", "nothing",
-    "promoted", "quorum", "restart", "slave", "standby", "started", "stop", "stopped", "suicide", "true",
-    "unfencing", "unpromoted",
-})  # fmt: skip
+# The agents' parameters from which the audit learns which nodes a device fences, and when.
+DEVICE_PARAMETERS = frozenset({"delay", "hostlist", "hostname"})
 OPERATIONS = frozenset({"demote", "monitor", "promote", "start", "stop"})
 
 
@@ -66,13 +45,8 @@ def unknown_name_notes(baseline: Baseline) -> Iterator[str]:
 def _words_to_check(baseline: Baseline) -> Iterator[tuple[str, frozenset[str]]]:
     """Yield each word of the configuration that may be a keyword, with the keywords that are valid there."""
     configuration = baseline.cluster.configuration
-    yield from _option_words(configuration.properties(), PROPERTIES)
-    for options in configuration.element.iter(META):
-        yield from _option_words(_option_pairs(options), META_OPTIONS)
     for operation in configuration.element.iter("op"):
         yield operation.get("name", ""), OPERATIONS
-        for options in operation.iter(PARAMETERS):  # pcs and crmsh put an unknown attribute here
-            yield from _option_words(_option_pairs(options), META_OPTIONS)
     for device in baseline.fencer.devices.values():
         for name in device.options:
             yield name.lower(), DEVICE_PARAMETERS
@@ -84,24 +58,6 @@ def _words_to_check(baseline: Baseline) -> Iterator[tuple[str, frozenset[str]]]:
             yield agent.type, built_in_types()
         for name in configuration.declared(primitive, PARAMETERS):
             yield name, behavior.deciding_parameters
-
-
-def _option_words(
-    options: Mapping[str, str], known_names: frozenset[str]
-) -> Iterator[tuple[str, frozenset[str]]]:
-    """Yield the names and values of options for a spelling check, each with the words that are valid for it.
-
-    A value is only yielded if its option is known, and the value is not already a valid keyword.
-    """
-    for name, value in options.items():
-        yield name, known_names
-        takes_any_word = name in ("cluster-name", "remote-node", "remote-addr")
-        if name in known_names and not takes_any_word and value.lower() not in OPTION_VALUES:
-            yield value, OPTION_VALUES
-
-
-def _option_pairs(options: ET.Element) -> dict[str, str]:
-    return {pair.get("name", ""): pair.get("value", "") for pair in options.iterfind("nvpair")}
 
 
 def _unknown_hosts(baseline: Baseline) -> list[str]:

@@ -11,11 +11,13 @@ from labctl.diagnose.audit.rules import (
     agents,
     clones,
     dependencies,
+    exclusive,
     fence_targets,
     fencing,
     locations,
     monitors,
     network,
+    options,
     quorum,
     replicas,
     resources,
@@ -41,6 +43,7 @@ RULES = [
     *fence_targets.RULES,
     *sbd.RULES,
     *quorum.RULES,
+    *exclusive.RULES,
     *clones.RULES,
     *dependencies.RULES,
     *replicas.RULES,
@@ -50,6 +53,7 @@ RULES = [
     *resources.RULES,
     *locations.RULES,
     *network.RULES,
+    *options.RULES,
 ]
 
 

@@ -79,6 +79,7 @@ class AgentBehavior:
     timeouts: Mapping[str, int] = field(default_factory=dict)
     provides: tuple[str, ...] = ()
     uses: tuple[str, ...] = ()
+    exclusive: tuple[str, ...] = ()
     deciding_parameters: frozenset[str] = frozenset()
 
     @property

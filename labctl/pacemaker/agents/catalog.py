@@ -19,6 +19,7 @@ from labctl.pacemaker.agents.behavior import (
     typical_promotions,
 )
 from labctl.pacemaker.agents.description import (
+    PLACEHOLDER,
     AgentDescription,
     AttributeDescription,
     PromotionDescription,
@@ -117,6 +118,11 @@ class AgentCatalog:
             timeouts={str(operation): seconds for operation, seconds in facts.timeouts.items()},
             provides=tuple(filled(template, parameters) for template in facts.provides),
             uses=tuple(filled(template, parameters) for template in facts.uses),
+            exclusive=tuple(
+                filled(template, parameters)
+                for template in facts.exclusive
+                if all(placeholder[1] in parameters for placeholder in PLACEHOLDER.finditer(template))
+            ),
             deciding_parameters=frozenset(name for variant in description.variants for name in variant.when),
         )
 

@@ -88,6 +88,7 @@ class AgentFacts(_AgentSection):
     timeouts: Mapping[Literal["start", "stop"], PositiveInt] = {}
     provides: tuple[Template, ...] = ()
     uses: tuple[Template, ...] = ()
+    exclusive: tuple[Template, ...] = ()
     holds: Template = ""
     replicates: Template = ""
     protected_constraints: tuple[Words, ...] = ()

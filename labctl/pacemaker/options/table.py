@@ -119,6 +119,8 @@ _PROPERTIES = _section(
         "migration-limit": (INTEGER, "-1"),
         "node-action-limit": (INTEGER, "0"),
         "cluster-ipc-limit": (OptionValues("integer", least=500), ""),
+        # How long to wait for a result that never comes.
+        "cluster-delay": (OptionValues("duration", least=60), "60s"),
         # An orderly start or shutdown.
         "dc-deadtime": (DURATION, "20s"),
         "shutdown-escalation": (DURATION, "20min"),
@@ -136,7 +138,6 @@ _PROPERTIES = _section(
         "fence-remote-without-quorum": (BOOLEAN, "false"),  # newer than the families' schedulers
         "node-pending-timeout": (DURATION, "0"),
         # The controller's timers.
-        "cluster-delay": (DURATION, "60s"),
         "election-timeout": (DURATION, "2min"),
         "join-finalization-timeout": (DURATION, "30min"),
         "join-integration-timeout": (DURATION, "3min"),

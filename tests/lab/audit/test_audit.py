@@ -526,7 +526,7 @@ def test_the_rules(audit, started):
         (careless(), {
             "quorum.two_node", "quorum.ignored", "fencing.startup", "fencing.no_host_list", "sbd.msgwait",
             "fencing.unknown_device", "resource.no_monitor", "constraint.leftover", "resource.stopped",
-            "node.unavailable", "constraint.missing",
+            "node.unavailable", "constraint.missing", "option.not_modelled",
         }),
         (with_dlm(), {"quorum.dlm", "fencing.disabled", "corosync.one_link", "resource.agent_requirement"}),
         (AuditedLab(3).remove_device("node3"), {"fencing.unfenceable"}),

@@ -76,12 +76,13 @@ def test_a_misspelt_word_keeps_the_verdict_or_is_named(audit, text):
         assert is_same or is_named, wrong
 
 
-def test_options_and_hosts_without_an_effect_are_named_first(audit):
+def test_options_and_hosts_without_an_effect_are_named(audit):
     device = resource("pdu", "fence_apc", pcmk_host_list="n1 n2 n33", pcmk_dealy_max="5")
     result = audit(
         FlawedCluster(devices=[device], properties={"stonith_enabeld": "false", "dc_version": "1.1.23"})
     )
-    words, hosts = result.assumptions[:2]
+    words = " ".join(finding.message for finding in result.findings if finding.id == "option.not_modelled")
+    hosts = result.assumptions[0]
     assert ("stonith-enabeld" in words, "pcmk_dealy_max" in words, "n33" in hosts) == (True, True, True)
 
 

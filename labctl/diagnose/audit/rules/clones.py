@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from labctl.base.text import Text
-from labctl.diagnose.audit.rules.relations import LinkedPair, colocated, linked_pairs
+from labctl.diagnose.audit.rules.relations import LinkedPair, attracted, linked_pairs
 from labctl.diagnose.audit.rules.rule import RuleBreach, RuleList, cite_pacemaker_explained, may_not_work
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.audit.simulation.baseline import Baseline
@@ -146,5 +146,5 @@ def _follows_primary(baseline: Baseline, pair: LinkedPair) -> bool:
         reads_agent_attribute = any(name in baseline.agents.setters for name in location.attributes)
         if pair.dependent in location.resources and reads_agent_attribute:
             return True
-    promoted_neighbors = colocated(baseline, pair.dependent, least_score=1).promoted
+    promoted_neighbors = attracted(baseline, pair.dependent).promoted
     return any(member in promoted_neighbors for member in baseline.cluster.primitives_in(pair.primary))

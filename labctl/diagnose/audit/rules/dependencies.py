@@ -155,12 +155,12 @@ def _used_prefixes(baseline: Baseline, user: str, providers: Mapping[str, Sequen
 
 
 def _half_tied_services(baseline: Baseline) -> Iterator[RuleBreach]:
-    """Report the services that have a colocation with local storage or an ordering after it, but not both."""
+    """Report the services that have a colocation with storage or an ordering after it, but not both."""
     cluster = baseline.cluster
     pairs = linked_pairs(baseline, "with", "after")
     mandatory_pairs = dict.fromkeys((pair.dependent, pair.primary) for pair in pairs if pair.link.is_needed)
     for service, storage in mandatory_pairs:
-        if cluster.is_clone(service) or not _is_local_storage(baseline, storage):
+        if cluster.is_clone(service) or not _is_storage(baseline, storage):
             continue
         users = _storage_users(baseline, service, storage)
         if not users:
@@ -174,16 +174,10 @@ def _half_tied_services(baseline: Baseline) -> Iterator[RuleBreach]:
             yield may_not_work(user, breach)
 
 
-def _is_local_storage(baseline: Baseline, top: str) -> bool:
-    """Tell whether a top-level resource consists of storage that only some nodes can use at a time.
-
-    That excludes an ordinary clone, but not a promotable one, which is usable only where it is promoted.
-    """
-    cluster = baseline.cluster
-    members = cluster.primitives_in(top)
-    is_storage = bool(members) and all(baseline.agents.behavior(member).provides for member in members)
-    is_on_all_nodes = cluster.is_clone(top) and not cluster.promoted_max(top)
-    return is_storage and not is_on_all_nodes
+def _is_storage(baseline: Baseline, top: str) -> bool:
+    """Tell whether a top-level resource consists only of storage, which a node must have itself to use it."""
+    members = baseline.cluster.primitives_in(top)
+    return bool(members) and all(baseline.agents.behavior(member).provides for member in members)
 
 
 def _storage_users(baseline: Baseline, service: str, storage: str) -> list[str]:
@@ -227,7 +221,7 @@ def _missing_constraints(baseline: Baseline, user: str, provider: str) -> tuple[
         is_ordered = provider in predecessors.promoted
     elif cluster.is_clone(provider_top):
         role, action = "", "start"
-        is_colocated = True  # a clone is assumed to run on all nodes
+        is_colocated = provider in neighbors.running  # an instance can fail, or be banned from its node
         is_ordered = provider in predecessors.step_by_primitive or has_order(
             baseline, provider, user, "start"
         )

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 
 from labctl.base.text import Text, listed
-from labctl.diagnose.audit.rules.relations import colocated, started_before
+from labctl.diagnose.audit.rules.relations import attracted, started_before
 from labctl.diagnose.audit.rules.rule import Defect, RuleBreach, may_not_work
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.audit.simulation.baseline import AuditedService, Baseline
@@ -25,9 +25,7 @@ def loose_parts(run: AuditRun, used_storage: Collection[str]) -> Iterator[RuleBr
     addresses = {name for name, behavior in behaviors.items() if behavior.is_address}
     storage = {name for name, behavior in behaviors.items() if behavior.provides}  # it provides paths
     # The neighbors of a service are its own primitives, and those that are colocated with it, in any role.
-    neighbors = {
-        service: colocated(baseline, service.id, least_score=1).running for service in baseline.services
-    }
+    neighbors = {service: attracted(baseline, service.id).running for service in baseline.services}
     applications = [service for service in baseline.services if _is_application(baseline, service)]
     # These are the services to which a loose address or loose storage may belong.
     applications_without_address = [other for other in applications if addresses.isdisjoint(neighbors[other])]

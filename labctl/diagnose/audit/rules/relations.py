@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Sequence
 from itertools import product
 from typing import NamedTuple
 
 from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.diagnose.why.links import DependencyStep, Reach
 from labctl.pacemaker.cib.constraints import ResourceLink
-from labctl.pacemaker.cib.elements import INFINITY
+from labctl.pacemaker.cib.elements import INFINITY, is_true
 
 
 class LinkedPair(NamedTuple):
@@ -25,6 +25,14 @@ class Neighbors(NamedTuple):
 
     running: set[str]
     promoted: set[str]
+
+
+class _Presence(NamedTuple):
+    """A primitive on the node in question. is_sole: it runs nowhere else."""
+
+    primitive: str
+    is_promoted: bool
+    is_sole: bool
 
 
 def linked_pairs(baseline: Baseline, *kinds: str) -> Iterator[LinkedPair]:
@@ -57,34 +65,81 @@ def started_before(baseline: Baseline, name: str) -> Reach:
     return reach
 
 
-def colocated(baseline: Baseline, name: str, least_score: int = INFINITY) -> Neighbors:
-    """Find the primitives that share a node with a resource, and those of them that are promoted there.
+def colocated(baseline: Baseline, name: str) -> Neighbors:
+    """Find the primitives that must be on the node of each instance of a resource, including its own."""
+    starts = [
+        _Presence(part, is_promoted=True, is_sole=_has_one_instance(baseline, part))
+        for part in baseline.cluster.primitives_in(name)
+    ]
+    return _neighbors(baseline, starts, _is_binding)
 
-    The search follows groups, and colocations with at least this score, in both directions. The result
-    includes the resource's own primitives.
+
+def attracted(baseline: Baseline, name: str) -> Neighbors:
+    """Find the primitives that are meant to be with some instance of a resource, by any positive score."""
+    starts = [
+        _Presence(part, is_promoted=True, is_sole=True) for part in baseline.cluster.primitives_in(name)
+    ]
+    return _neighbors(baseline, starts, lambda link: link.score > 0)
+
+
+def _is_binding(link: ResourceLink) -> bool:
+    # With another node-attribute, a colocation is satisfied by any node that has the same value.
+    attribute = "#uname" if link.element is None else link.element.get("node-attribute", "#uname")
+    return link.score >= INFINITY and attribute in ("#uname", "#id")
+
+
+def _neighbors(
+    baseline: Baseline, starts: Sequence[_Presence], counts: Callable[[ResourceLink], bool]
+) -> Neighbors:
+    """Follow the links that count, from some primitives on one node to all that must be there, too."""
+    waiting, known = list(starts), set(starts)
+    promoted: set[str] = set()
+    while waiting:
+        source = waiting.pop()
+        for step in baseline.steps_from(source.primitive):
+            for found in _implied(baseline, source, step) if counts(step.link) else ():
+                if found.is_promoted:
+                    promoted.add(found.primitive)
+                if found not in known:
+                    known.add(found)
+                    waiting.append(found)
+    return Neighbors({presence.primitive for presence in known}, promoted)
+
+
+def _implied(baseline: Baseline, source: _Presence, step: DependencyStep) -> list[_Presence]:
+    """Return what one link says about its other end, given that `source` is on a node."""
+    link, members = step.link, baseline.cluster.primitives_in(step.target)
+    if link.kind == "group":  # the members of a group stay together, also in each instance of a clone
+        return [source._replace(primitive=member) for member in members]
+    if link.kind == "after" and not (step.forward and _is_interleaved(baseline, step)):
+        return []
+    is_single = _has_one_instance(baseline, step.target)
+    if step.forward:  # each instance of a dependent has its primary beside it
+        if link.affects_only_promotion and not source.is_promoted:
+            return []
+        is_promoted = link.needs_promoted_primary and link.kind != "after"
+        return [_Presence(member, is_promoted, is_single) for member in members]
+    # A dependent is only known to be here if it has no other instance of the primary to follow.
+    is_only_promoted = source.is_promoted and baseline.cluster.promoted_max(source.primitive) == 1
+    if not (source.is_sole or (link.needs_promoted_primary and is_only_promoted)):
+        return []
+    is_sole = is_single or not link.affects_only_promotion
+    return [_Presence(member, link.affects_only_promotion, is_sole) for member in members]
+
+
+def _is_interleaved(baseline: Baseline, ordering: DependencyStep) -> bool:
+    """Tell whether an ordering keeps an instance of a clone from starting without the other on its node.
+
+    multi_update_interleave_actions() in Pacemaker's lib/pacemaker.
     """
     cluster = baseline.cluster
-    waiting = list(cluster.primitives_in(name))
-    visited = set(waiting)
-    neighbors = Neighbors(running=set(waiting), promoted=set())
-    while waiting:
-        for step in baseline.steps_from(waiting.pop()):
-            if step.link.kind == "after" or step.link.score < least_score:
-                continue
-            members = set(cluster.primitives_in(step.target))
-            neighbors.running.update(members)
-            # A colocation has a role for each of its ends. Take that of the end at which this step arrives.
-            if step.forward:  # the target is the link's primary
-                target_is_promoted = step.link.needs_promoted_primary
-            else:  # the target is the dependent, and the link may be about its promoted role only
-                target_is_promoted = step.link.affects_only_promotion
-            if target_is_promoted:
-                neighbors.promoted.update(members)
-            # Do not search past an ordinary clone: two resources that follow it may be on different nodes.
-            if target_is_promoted or not baseline.is_in_clone(step.target):
-                waiting += members - visited
-                visited |= members
-    return neighbors
+    are_clones = cluster.is_clone(ordering.dependent) and cluster.is_clone(ordering.primary)
+    return are_clones and ordering.link.is_needed and is_true(cluster.meta(ordering.dependent, "interleave"))
+
+
+def _has_one_instance(baseline: Baseline, name: str) -> bool:
+    top = baseline.cluster.outermost(name)
+    return not baseline.is_in_clone(name) or baseline.cluster.numeric_meta(top, "clone-max", default=0) == 1
 
 
 def has_order(baseline: Baseline, first: str, then: str, action: str) -> bool:

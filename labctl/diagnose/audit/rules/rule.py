@@ -25,6 +25,8 @@ class Defect:
     nodes: those whose fencing relies on the device.
     hits_other_nodes: the device may switch off a node that was not to be fenced.
     likely_owners: the services that may need the resource, although nothing ties them to it.
+    setting: the option that the audit does not model, if that is the only doubt.
+    runs_twice: the resource can hold a device or an address on two nodes at once.
     """
 
     kind: Literal["resource", "fence-device", "quorum"]
@@ -33,6 +35,8 @@ class Defect:
     nodes: frozenset[str] = frozenset()
     hits_other_nodes: bool = False
     likely_owners: frozenset[str] = frozenset()
+    setting: str = ""
+    runs_twice: bool = False
 
 
 class RuleBreach(NamedTuple):

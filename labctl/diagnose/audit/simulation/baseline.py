@@ -58,6 +58,7 @@ class Baseline:
     cluster: the configuration and status after the scheduler's pending actions.
     simulation: the whole cluster in that state, which says where each resource runs.
     seen_running: the primitives whose real agent works according to the file's status.
+    seen_twice: the primitives that are active on several nodes according to that status, and are no clones.
     Raises BadFile if corosync.conf is that of another cluster.
     """
 
@@ -86,6 +87,11 @@ class Baseline:
         self.has_conf = bool(corosync_conf)
         self.had_pending_actions = has_status and bool(saved.inquiry.changes)
         self.seen_running = _seen_running(cluster)
+        self.seen_twice = {
+            resource.id
+            for resource in cluster.view.resources
+            if len(resource.nodes) > 1 and not self.is_in_clone(resource.id)
+        }
         self.promoted_role = promoted_role(saved.cib)
         self.quorum = vote_quorum(cluster, corosync_conf)
         self.fencer = Fencer(cluster)

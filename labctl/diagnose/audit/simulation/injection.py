@@ -8,7 +8,8 @@ from labctl.diagnose.audit.simulation.controller import ANYWHERE
 from labctl.diagnose.audit.simulation.failures import Failures, InjectedFailure
 from labctl.diagnose.audit.simulation.partition import ClusterSide
 from labctl.diagnose.audit.simulation.timing import OPERATION_SECONDS, Span
-from labctl.pacemaker.fencer import FenceAttempt
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.fencer import FenceAttempt, seconds
 from labctl.pacemaker.quorum import Partition
 
 # For the election of a DC, the scheduler and messages, which have no useful timers.
@@ -150,4 +151,7 @@ class FailureInjector:
             side.cib.record_failure(node, name, "monitor", interval=interval_ms, count="1")
             interval = interval_ms / 1000
             timeout = side.timeout(name, "monitor", interval_ms)
-            side.clock = side.clock.plus(most=interval + timeout, expected=interval / 2)
+            element = side.cluster.element_of(primitive_of(name))
+            options = side.cluster.configuration.operation(element, "monitor", interval_ms)
+            longest_wait = max(interval, seconds(options.get("start-delay")))  # right after a start
+            side.clock = side.clock.plus(most=longest_wait + timeout, expected=interval / 2)

@@ -5,3 +5,4 @@ provides: ["/dev/{volgrpname}/", "/dev/mapper/{volgrpname}-"]
 variants:
   - when: {exclusive: true}
     can_be_cloned: false
+    exclusive: ["/dev/{volgrpname}"]

@@ -10,6 +10,7 @@ promotion:  # the last value applies to up-to-date data, in either role
 clone_options: {notify: true}
 enforces_clone_options: true
 provides: [/dev/drbd]
+exclusive: ["DRBD {drbd_resource}"]
 protected_constraints: [drbd-fence-by-handler-*]
 variants:
   - when: {ignore_missing_notifications: true}

@@ -16,6 +16,7 @@ from labctl.base.threads import in_parallel
 from labctl.guest.scripts.probe import nameserver_answers
 from labctl.labfile.model import LabSpec, NodeSpec
 from labctl.nodes.engine.base import PCSD_TIMER, Engine, ObservedMachine, State
+from labctl.nodes.engine.timeout_factor import EMULATED
 from labctl.nodes.facts import NodeFacts, ProbeFailure
 from labctl.nodes.probe_client import access_version, probe_node
 
@@ -75,7 +76,7 @@ def gather(
             return ProbeFailure(node.name, state.value, NOT_ON[state])
         # The probe also contacts the other nodes, so a container needs the timeouts of the lab's slowest VM.
         argument = {
-            **probe_request(lab, node, running_nodes, **options),
+            **probe_request(lab, node, running_nodes, timeout_factor=engine.timeout_factor, **options),
             "lab": lab_digest,
             "pace": engine.timeout_factor,  # multiplies the probe's timeouts
         }
@@ -99,6 +100,7 @@ def probe_request(
     node: NodeSpec,
     on: list[NodeSpec],
     *,
+    timeout_factor: float = 1.0,
     units: Iterable[str] = UNITS,
     outside: bool = False,
     hardware: bool = True,
@@ -128,7 +130,8 @@ def probe_request(
     fenceable_nodes = [other for other in lab.nodes if other.role not in ARBITERS] if tests_bmcs else []
     bmc = {"address": str(lab.bmc_address), "user": lab.fencing.user, "password": lab.fencing.password}
     units = [*units, *(["corosync-qnetd"] if node.role == "qnetd" else [])]
-    if node.runtime.boots_slowly and "pcsd" in units:  # on such a node, a timer starts pcsd
+    may_be_slow = node.runtime.boots_slowly or timeout_factor > EMULATED
+    if may_be_slow and "pcsd" in units:  # on a slow node, a timer starts pcsd
         units.append(PCSD_TIMER)
     names_to_resolve = [name for other in lab.nodes for name in (other.hostname, other.name, *other.aliases)]
     bmcs_to_query = [

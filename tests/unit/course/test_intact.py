@@ -142,13 +142,14 @@ def test_a_fence_device_is_judged_by_its_effect(option, value, works):
         ("failed", "enabled", "waiting", False),
     ],
 )
-def test_a_pcsd_that_waits_for_its_timer_in_a_rebooted_vm_fails_no_check(state, enabled, timer, works):
-    lab = load_lab("spike", environment={}).with_mode("vm")
+@pytest.mark.parametrize("mode", ["vm", "container"])
+def test_a_pcsd_that_waits_for_its_timer_in_a_slow_node_fails_no_check(mode, state, enabled, timer, works):
+    lab = load_lab("spike", environment={}).with_mode(mode)
     shown = {
         "pcsd": f"Id=pcsd.service\nActiveState={state}\nUnitFileState={enabled}",
         PCSD_TIMER: f"Id={PCSD_TIMER}\nActiveState=active\nSubState={timer}",
     }
-    asked = probe_request(lab, lab.node("node1"), list(lab.nodes))["units"]
+    asked = probe_request(lab, lab.node("node1"), list(lab.nodes), timeout_factor=3)["units"]
     document = recorded.document("healthy", "node1")
     blocks = [f"{shown[unit]}\nLoadState=loaded\n" for unit in asked if unit in shown]
     document["commands"]["units"]["out"] = "\n".join(blocks)

@@ -54,7 +54,10 @@ def _assess_services(node: str, facts: NodeFacts, units: Mapping[str, str]) -> I
     for service in SERVICES:
         if unit := facts.unit(units.get(service, service).removesuffix(".service")):
             works = unit.enabled in nodes.ENABLED and (facts.runs(unit.name) or facts.is_starting(unit.name))
-            text = Text("{unit} on {name} is stopped or disabled", unit=unit.name, name=node)
+            state = {"active": unit.active, "enabled": unit.enabled or "disabled"}
+            text = Text(
+                "{unit} on {name} is {active}, and {enabled} at boot", unit=unit.name, name=node, **state
+            )
             yield Guarantee(service, node), "" if works else text
     if facts.has_corosync_conf and (pacemaker := facts.unit("pacemaker")):
         corosync_unit = facts.unit("corosync")

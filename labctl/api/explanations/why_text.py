@@ -335,10 +335,10 @@ def next_step(incident: Incident) -> str:
 
 
 def stopped_line(overview: Overview) -> str:
-    """Name the resources that run nowhere at present; empty if there are none."""
-    if not overview.stopped:
-        return ""
-    return Text("These run nowhere; name one to see why: {names}.", names=", ".join(overview.stopped))
+    """Name the resources that run nowhere, except those in the diagnosis; empty if none is left."""
+    told = {name for problem in overview.diagnosis for name in problem.resources}
+    names = [name for name in overview.stopped if name not in told]
+    return Text("These run nowhere; name one to see why: {names}.", names=", ".join(names)) if names else ""
 
 
 def _main_fault(overview: Overview) -> LoggedFault | None:

@@ -11,6 +11,7 @@
     ci/bench.py snapshot [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py pause [--rounds N] [--json FILE]
     ci/bench.py course [--rounds N] [--json FILE]
+    ci/bench.py class [--rounds N] [--json FILE]
     ci/bench.py proofs [--commit COMMIT] [--rounds N] [--parts EXERCISE,…] [--json FILE]
     ci/bench.py failover [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py drill [--rounds N] [--json FILE]
@@ -29,12 +30,13 @@ start     labctl's own start: `--version`, `ls` and its imports
 snapshot  `snapshot create` and `restore` with 100 MB changed
 pause     a snapshot's pause with up to 2 GiB at rest
 course    the start and `check --quick` of each container exercise
+class     `class status` and the teacher's page for 30 students with 1 and 200 attempts each; needs no lab
 failover  each phase after a power loss as a client sees it, with and without `--scenario fast-failover`
 drill     a drill's client in an outage of known length, and the check of a long history; needs no lab
 image     a first start with a build, a saved image and a published one; the acceptance test
 report    `why --report`; needs 2 GB in /var/tmp
 
-Needs root and, except for `first`, `drill`, `image` and `report`, the node image (`labctl build`).
+Needs root and, except for `first`, `class`, `drill`, `image` and `report`, the node image (`labctl build`).
 Its labs are called bench-… and are always taken down. `compare` builds the other commit's node image in
 /var/tmp/labctl-commits and keeps it for the next run.
 """
@@ -58,6 +60,7 @@ from typing import Any
 import labctl
 from ci.benchmarks import (
     bench_audit,
+    bench_class,
     bench_compare,
     bench_course,
     bench_drill,
@@ -94,6 +97,7 @@ BENCHES = (
     "snapshot",
     "pause",
     "course",
+    "class",
     "proofs",
     "failover",
     "drill",
@@ -127,6 +131,7 @@ def main() -> int:
             "snapshot": _bench_snapshot,
             "pause": _bench_pause,
             "course": _bench_course,
+            "class": _bench_class,
             "proofs": _bench_proofs,
             "failover": _bench_failover,
             "drill": _bench_drill,
@@ -431,6 +436,12 @@ def _bench_pause(arguments: argparse.Namespace) -> dict[str, Any]:
 
 def _bench_course(arguments: argparse.Namespace) -> dict[str, Any]:
     return _rounds(arguments, bench_course.measure, bench_course.table)
+
+
+def _bench_class(arguments: argparse.Namespace) -> dict[str, Any]:
+    figures = bench_class.measure(arguments.rounds)
+    print(bench_class.table(figures))
+    return {"host": _host(), "figures": figures}
 
 
 def _bench_proofs(arguments: argparse.Namespace) -> dict[str, Any]:

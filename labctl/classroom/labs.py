@@ -14,7 +14,7 @@ from labctl.api.exam.session import random_seed, read_exam, require_valid
 from labctl.base.context import Context, current
 from labctl.base.errors import UsageError
 from labctl.base.text import Text
-from labctl.classroom import assignments, exercises
+from labctl.classroom import assignments, exercises, process
 from labctl.classroom.incus.place import OnIncus
 from labctl.classroom.local import ThisHost
 from labctl.classroom.place import ClassBackend, outcome
@@ -40,7 +40,7 @@ def backend_of(store: Store, record: ClassRecord) -> ClassBackend:
 
 @operation
 def act(
-    _context: Context,
+    context: Context,
     name: str,
     students: Sequence[str],
     action: Action,
@@ -65,7 +65,9 @@ def act(
             assignments.assign(store, chosen, work)
     if dry_run:
         outcomes = [outcome(record, student, action.task) for student in chosen]
-    elif isinstance(action, SubmitExamTask):
+        return Outcomes(name=name, dry_run=True, students=outcomes)
+    process.replace_if_older(store, record, context.say)
+    if isinstance(action, SubmitExamTask):
         outcomes = _collect_exams(backend, record, chosen, on_outcome)
     else:
         outcomes = backend.for_each(
@@ -102,7 +104,7 @@ def _collect_exams(
 
 @operation
 def start_exam(
-    _context: Context,
+    context: Context,
     name: str,
     students: Sequence[str] = (),
     file: Path | None = None,
@@ -137,13 +139,14 @@ def start_exam(
     if dry_run:
         outcomes = [outcome(record, student, "exam") for student in chosen]
     else:
+        process.replace_if_older(store, record, context.say)
         assignments.assign(store, chosen, None)
         outcomes = backend.for_each(record, chosen, "exam", start)
     return Outcomes(name=name, dry_run=dry_run, students=outcomes)
 
 
 @operation
-def copy(_context: Context, name: str, students: Sequence[str] = (), *, dry_run: bool = False) -> Outcomes:
+def copy(context: Context, name: str, students: Sequence[str] = (), *, dry_run: bool = False) -> Outcomes:
     """Refresh the standby copies that these students' instances have on other Incus hosts.
 
     name: the name of the class. Raises UsageError unless the class runs on Incus.
@@ -162,4 +165,5 @@ def copy(_context: Context, name: str, students: Sequence[str] = (), *, dry_run:
         return Outcomes(
             name=name, dry_run=True, students=[outcome(record, student, "copy") for student in chosen]
         )
+    process.replace_if_older(store, record, context.say)
     return Outcomes(name=name, dry_run=False, students=backend.for_each(record, chosen, "copy", backend.copy))

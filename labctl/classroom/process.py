@@ -14,6 +14,7 @@ from collections.abc import Iterator
 import psutil
 from pydantic import ConfigDict
 
+from labctl.api.course.students import RECORD_FORMAT
 from labctl.base import files, run
 from labctl.base.deadline import Deadline
 from labctl.base.errors import ActionFailed, BadFile, Busy, HostLacks, TimedOut, UsageError
@@ -35,6 +36,7 @@ class RunningGateway(Model):
     settings: GatewaySettings
     incus: IncusSettings | None = None
     version: str = ""
+    record_format: int = 0  # the newest that it can read of the students' records
 
 
 def require_valid(settings: GatewaySettings) -> None:
@@ -112,7 +114,11 @@ def serving_as_gateway(store: Store, record: ClassRecord) -> Iterator[socket.soc
             ) from None
         listener = stack.enter_context(listen(record.gateway))
         this_gateway = RunningGateway(
-            pid=os.getpid(), settings=record.gateway, incus=record.incus, version=version_line()
+            pid=os.getpid(),
+            settings=record.gateway,
+            incus=record.incus,
+            version=version_line(),
+            record_format=RECORD_FORMAT,
         )
         os.ftruncate(lock_file, 0)
         os.write(lock_file, this_gateway.model_dump_json().encode())
@@ -167,6 +173,12 @@ def start(store: Store, record: ClassRecord, say: ProgressCallback) -> None:
             fix=f"labctl class serve{class_flag(store.name)}",
             code="class.gateway_failed",
         )
+
+
+def replace_if_older(store: Store, record: ClassRecord, say: ProgressCallback) -> None:
+    """Restart a gateway that could not read the students' records once this labctl has written them."""
+    if (running := find(store)) and running.record_format < RECORD_FORMAT:
+        start(store, record, say)
 
 
 def stop(store: Store) -> None:

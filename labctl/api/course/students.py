@@ -10,6 +10,8 @@ from labctl.course.records.attempts import ExerciseAttempt as ExerciseAttempt  #
 from labctl.course.records.standing import Standing as Standing  # noqa: PLC0414 - for callers
 from labctl.course.records.standing import revision_of
 
+RECORD_FORMAT = student.FORMAT
+
 
 @operation
 def record(_context: Context, name: str) -> results.Export:

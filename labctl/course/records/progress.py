@@ -229,7 +229,9 @@ def keep_time(paths: LabPaths, student: str = "", *, ends: bool = False) -> None
     """
     try:
         state = of_lab(paths)
-        if state.format == FORMAT and (name := student or state.owner):
+        name = student or state.owner
+        # The record may be in another directory, as that of a test's lab is.
+        if state.format == FORMAT and name and students.path_of(name).exists():
             change(paths, lambda known: known.with_current(ExerciseAttempt.left) if ends else known, name)
     except (LabError, OSError) as error:
         log.info("cannot record the running time of lab %s: %s", paths.lab, error)

@@ -20,6 +20,7 @@ from labctl.classroom.gateway import Gateway
 from labctl.classroom.place import outcome
 from labctl.classroom.record import GatewaySettings, Store
 from labctl.classroom.roster import RosterEntry
+from labctl.classroom.tasks import Heal
 from labctl.classroom.teacher import Teacher
 from labctl.cli.output import class_output
 from labctl.course.records import student
@@ -161,6 +162,16 @@ def test_a_joined_teacher_reads_the_help_of_the_students_case_in_private(context
         with client.events() as events:
             assert events.until("student")["teacher"] is is_teacher
     students.delete(context, joined.lab)
+
+
+def test_an_action_replaces_only_a_gateway_that_could_not_read_its_records(private_context):
+    with private_context.active():
+        store = Store(NAME)
+        old, lock = process.find(store), store.directory / "gateway.lock"
+        for left_out, is_replaced in (({"version"}, False), ({"version", "record_format"}, True)):
+            lock.write_text(old.model_dump_json(exclude=left_out))
+            labs.act(private_context, NAME, (), Heal())
+            assert (process.find(store).pid != old.pid) == is_replaced
 
 
 def test_renewing_a_link_closes_its_page_and_no_other(context):

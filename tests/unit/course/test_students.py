@@ -61,6 +61,15 @@ def test_progress_spans_labs_and_survives_down():
     assert Lab("three").course().progress().exercises[SSH].state == "done"
 
 
+def test_down_ends_the_attempt_but_creates_no_record():
+    begin(lab("one"))
+    with Context(student="test", students_dir=students_root() / "elsewhere").active():
+        begin(lab("two"))
+    assert run(["down", "--all", "--yes"]) == OK
+    assert [attempt.result for attempt in students.record(Context(), "root").attempts] == ["unfinished"]
+    assert not (students_root() / "test.json").exists()
+
+
 def test_users_of_one_host_have_their_own_records(monkeypatch):
     paths = lab("default")
     monkeypatch.setenv("SUDO_USER", "kim")

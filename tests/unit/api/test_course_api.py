@@ -5,18 +5,21 @@ from __future__ import annotations
 import errno
 import functools
 import json
+import re
 
 import pytest
 import yaml
 
 from labctl import Context, Lab
 from labctl.api.common import exercise_env
-from labctl.api.course import results
+from labctl.api.course import grading, last_check, results
+from labctl.api.course.following import attempt_state
 from labctl.base import events
 from labctl.base.errors import FAILED, OK, USAGE, ActionFailed, Busy
 from labctl.base.run import RunResult
 from labctl.cli.main import run
 from labctl.course import attempt, catalog
+from labctl.course.grade import grade
 from labctl.course.records import progress
 from labctl.lab import lock, resolved
 from labctl.nodes.cluster import pcs
@@ -139,6 +142,79 @@ def test_a_teachers_exercise_replaces_a_built_in_one_only_when_started_from_ther
     plain.finish()
     with raises_code("exercise.needs_unmet"):  # the built-in one needs four nodes
         plain.start("day1/ssh")
+
+
+def test_a_repeat_is_open_until_it_passes_itself(course, engine, directory, capsys):
+    def listed():
+        assert run(["exercise", "list", "--course", str(directory)]) == OK
+        return next(line.split()[0] for line in capsys.readouterr().out.splitlines() if NAME in line)
+
+    course.solve()
+    course.check()
+    answer(engine, ["bash", "-c", "say"], "no")
+    course.start(reset=True)
+    assert (listed(), attempt_state(course.lab).passed) == ("▶", False)
+    assert course.lab.course([directory]).start("extra").resumed
+    with raises_code("exercise.not_passed"):
+        course.debrief()
+    course.check()
+    assert run(["progress"]) == OK
+    rows = [
+        line.split()[2:] for line in capsys.readouterr().out.splitlines() if re.match(r"\W*20\d\d-", line)
+    ]
+    assert [(row[0], row[3:]) for row in rows] == [(NAME, ["passed", "used"]), (NAME, ["open", "0/1"])]
+    answer(engine, ["bash", "-c", "say"], "yes")
+    course.check()
+    assert (listed(), attempt_state(course.lab).passed) == ("✔", True)
+    assert course.finish().saved is None
+
+
+def test_a_grading_does_not_count_for_an_attempt_that_began_meanwhile(course, monkeypatch):
+    def grade_and_restart(*arguments, **options):
+        checks = grade(*arguments, **options)
+        records.begin(course.lab.paths, NAME)
+        return checks
+
+    course.solve()
+    monkeypatch.setattr(grading, "grade", grade_and_restart)
+    with raises_code("exercise.no_longer_active"):
+        course.check()
+    assert (record(course).passed, last_check.load(course.lab)) == ("", None)
+
+
+def test_the_last_full_check_is_kept_in_both_languages_until_the_next_attempt(course, engine):
+    assert last_check.load(course.lab) is None
+    failed = course.check()
+    answer(engine, ["bash", "-c", "say"], "still no")
+    course.check(proofs=False)
+    kept = last_check.load(course.lab)
+    assert not kept.done
+    assert kept.marks.document("en") == failed.marks.document("en") != kept.marks.document("ko")
+    assert kept.marks.document("ko") == failed.marks.document("ko")
+    course.start(reset=True)
+    assert last_check.load(course.lab) is None
+
+
+def test_another_user_of_the_host_reads_the_help_without_a_trace(course):
+    visitor = course.with_context(student="teacher")
+    assert len(visitor.hint().hints) == 2
+    assert visitor.solve(run=False).steps
+    assert (record(course).all_hints, record(course).solves, visitor.attempts().attempts) == (0, 0, [])
+
+
+@pytest.mark.parametrize(
+    ("login", "own_name", "given", "is_named"),
+    [
+        ("kim", None, None, False),
+        ("root", None, None, False),
+        ("kim", "kim", None, True),
+        ("root", None, "kim", True),
+    ],
+)
+@pytest.mark.usefixtures("paths")
+def test_an_export_says_whether_its_name_was_chosen(monkeypatch, login, own_name, given, is_named):
+    monkeypatch.setenv("SUDO_USER", login)
+    assert Lab("x", Context(student=own_name)).course().progress(given).named is is_named
 
 
 def test_resetting_a_day_clears_its_progress_only_if_it_starts(course, host, directory, monkeypatch):

@@ -107,6 +107,20 @@ def test_a_start_continues_only_if_it_is_asked_to(course, paths):
         course.start(FIRST, reset=True, resume=True)
 
 
+def test_a_look_at_a_restarted_exercise_does_not_hide_the_earlier_work(course, monkeypatch, capsys):
+    work = course.start(FIRST, reset=True).saved
+    with monkeypatch.context() as patch:
+        patch.setattr(saving, "work_done", lambda *_: "only_typed")
+        look = course.finish().saved
+    offered = course.saved_work(FIRST)
+    assert (offered.snapshot, [other.snapshot for other in offered.others]) == (work, [look])
+    with typing(monkeypatch, "\n"):
+        assert run(["exercise", FIRST]) == OK
+    assert f"labctl snapshot restore {look}" in " ".join(capsys.readouterr().err.split())
+    assert state(course) == (FIRST, "work")
+    assert [entry.result for entry in course.attempts(FIRST).attempts] == ["unfinished", "open"]
+
+
 def test_returning_does_not_erase_the_solution_that_a_later_attempt_has_seen(course, paths):
     saved = course.start(FIRST, reset=True).saved
     course.solve(run=False)

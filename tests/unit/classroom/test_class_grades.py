@@ -7,6 +7,7 @@ import yaml
 
 from labctl.api.course import students
 from labctl.api.up import set_defaults
+from labctl.base import files
 from labctl.base.context import current
 from labctl.base.errors import OK, ActionFailed
 from labctl.base.stored_file import StoredFile
@@ -19,7 +20,7 @@ from labctl.classroom.tasks import ClassLabSpec, Reset, StartExerciseTask
 from labctl.classroom.unfinished import unfinished_work
 from labctl.cli.main import run
 from labctl.course.proofs.proof_progress import PROBLEM
-from labctl.course.records import student
+from labctl.course.records import standing, student
 from labctl.course.records.lab_clock import now
 from labctl.course.records.record import ExerciseRecord
 from tests.unit.api.test_course_api import NAME, answer, directory, engine, exercise, host, text  # noqa: F401
@@ -179,6 +180,53 @@ def test_a_repeated_attempt_is_unfinished_despite_the_earlier_pass(course, engin
     assert (row().progress, row().passed, row().attempts, row().done) == ("unopened", False, 2, 1)
     [sentence] = unfinished_work(current(), "class")
     assert NAME in sentence
+
+
+def test_a_student_who_has_moved_on_has_still_passed_the_assigned_exercise(course, engine, capsys):  # noqa: F811
+    def counts():
+        assignment = grades.status(current(), "class").assignment
+        return assignment and (assignment.name, assignment.passed, assignment.total)
+
+    assert counts() is None
+    assign("small")
+    assert counts() == (NAME, 0, 1)
+    assert run(["class", "status"]) == OK
+    assert f"{NAME}: passed by 0 of 1. Not yet: 01" in capsys.readouterr().out
+    finish_work(engine)
+    course.check()
+    course.start(OTHER)
+    assert (counts(), row().exercise, row().passed, row().passed_assigned) == (
+        (NAME, 1, 1),
+        OTHER,
+        False,
+        True,
+    )
+    assign("extra")
+    assert counts() == ("extra", 0, 1), "a day needs all its exercises"
+
+
+def test_the_table_reads_no_attempts_unless_its_cache_is_outdated(course, monkeypatch):
+    assign(NAME)
+    before = student.path_of("x").read_bytes()
+    course.hint()
+    with monkeypatch.context() as patch:
+        patch.setattr(student, "load", None)
+        assert row().hints == 1
+    standing.cache_of(student.path_of("x")).write_text('{"format": 1, "revis')
+    assert row().hints == 1
+    course.hint()
+    files.write(student.path_of("x"), before.decode())  # as from a backup
+    assert row().hints == 0
+
+
+def test_a_teacher_on_the_host_reads_help_for_free_but_running_the_solution_counts(course):
+    assign(NAME)
+    teacher = course.with_context(student=None)
+    assert (len(teacher.hint().hints), course.hints().hints) == (2, [])
+    assert teacher.solve(run=False).steps
+    assert totals() == (0, 0, [])
+    teacher.solve()
+    assert totals() == (0, 0, [NAME])
 
 
 def test_an_earlier_copy_of_a_record_takes_no_hint_back(course):

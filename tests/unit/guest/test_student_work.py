@@ -57,6 +57,13 @@ def test_only_changes_by_a_person_count(node, path, content, is_work):
     assert any(student_work.changes_since_start()) is is_work
 
 
+def test_a_typed_command_is_named_only_if_nothing_has_changed(node):
+    (node / "history").write_text("ls\n")
+    assert next(student_work.changes_since_start()) == student_work.ONLY_TYPED
+    (node / "tmp/notes").write_text("work")
+    assert next(student_work.changes_since_start()) != student_work.ONLY_TYPED
+
+
 def test_a_node_without_a_recorded_start_may_have_work(node):
     (node / "start").unlink()
     assert any(student_work.changes_since_start())

@@ -81,6 +81,13 @@ class Aftermath:
         """Whether the writer of a record has gained quorum in that second or later."""
         return self._quorum_gained_at.get(record.host, -math.inf) >= record.at - 1
 
+    def has_started_with_quorum(self, host: str, at: float) -> bool:
+        """Whether a host was starting at this time, and has gained quorum in that start."""
+        start, end = at - AFTER_START_SECONDS, at + MEMBERSHIP_SECONDS
+        gains = self._index.between(start, end, events.QuorumGained, host)
+        acquisitions = self._index.between(start, end, events.QuorumAcquired, host)
+        return bool(gains or acquisitions) and self.is_during_startup(host, at)
+
     def is_during_startup(self, host: str, at: float) -> bool:
         """Whether a host was starting at this time. Every start logs warnings, and lacks quorum."""
         # Look for a logged start such that `at` is shortly after it, or shortly before it.

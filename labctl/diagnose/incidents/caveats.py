@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator, Sequence
 from itertools import islice
 from pathlib import PurePosixPath
@@ -17,6 +18,7 @@ from labctl.pacemaker.logs.merge import MergedLogs
 MAX_INCIDENTS, MAX_CONFIRMED, MAX_FAULTS = 500, 20, 200  # the newest
 MAX_LEFT_OUT = 30
 LEFT_OUT = "report.left_out"
+UNIX_TIME = re.compile(r"^\d{10}\.\d+ ")  # with which the lines of a lab's journal begin
 
 
 def left_out_lines(
@@ -39,7 +41,7 @@ def unaccounted(logs: MergedLogs, left_out: Sequence[Evidence]) -> NotJudged | N
             "Not judged: no fault was found, but line {line} of {file} was not understood: {text}",
             line=first.line,
             file=PurePosixPath(first.file).name,
-            text=first.text,
+            text=UNIX_TIME.sub("", first.text),
         )
         fix = Text('Judge the lines under "Not understood" yourself; they may report a fault.')
         return NotJudged(code=LEFT_OUT, message=message, fix=fix)

@@ -1,4 +1,4 @@
-"""What is still wrong at the end of a report, according to the last status in it."""
+"""What is still wrong at the end of a report, according to the last status and the last plans in it."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from typing import NamedTuple
 from labctl.base.host_names import short
 from labctl.base.text import Text, listed
 from labctl.diagnose.incidents.index import ORDER, RecordIndex, node_of, resource_of
+from labctl.diagnose.incidents.loose_ends import ActionRecord, action_text
 from labctl.diagnose.incidents.sentences import node_list_text, record_clause
 from labctl.diagnose.ranking import RankedProblem, Urgency, ranked
 from labctl.pacemaker.logs import events
@@ -75,6 +76,22 @@ def final_problems(
     if broken := [record for record in devices if record.event.state != "stranded"]:
         problems.append(_problem("fence-device", FENCE_DEVICES, broken, mask(_cause(index, broken))))
     return ranked(problems)
+
+
+def unfinished_plan(actions: Sequence[ActionRecord], names: Collection[str]) -> list[RankedProblem]:
+    """Tell planned actions without a result as one problem. names: as for final_problems()."""
+    planned = [record.event for record in actions]
+    planned = [
+        action for action in planned if not names or action.resource in names or short(action.node) in names
+    ]
+    if not planned:
+        return []
+    message = Text(
+        "The logs end before a result of what the scheduler has planned: {actions}.",
+        actions=listed(list(map(action_text, planned)), most=MAX_NAMES),
+    )
+    resources = [action.resource for action in planned]
+    return [RankedProblem(urgency="degraded", code="plan.unfinished", message=message, resources=resources)]
 
 
 def _concerns(problem: events.StatusProblem, names: Collection[str]) -> bool:

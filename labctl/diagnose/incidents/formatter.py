@@ -15,7 +15,7 @@ from labctl.diagnose.incidents.draft import IncidentDraft, LoggedCause, Outage
 from labctl.diagnose.incidents.first_cause import CauseReader
 from labctl.diagnose.incidents.incident_outage import incident_outage
 from labctl.diagnose.incidents.index import ORDER, RecordIndex, has_event, node_of, resource_of
-from labctl.diagnose.incidents.loose_ends import ActionRecord, LooseEnds
+from labctl.diagnose.incidents.loose_ends import ActionRecord, LooseEnds, action_text
 from labctl.diagnose.incidents.other_faults import fault_code
 from labctl.diagnose.incidents.outage_sentences import outage_clause, steps_sentence
 from labctl.diagnose.incidents.plans import LoggedPlan
@@ -37,7 +37,6 @@ from labctl.diagnose.incidents.result import (
 from labctl.diagnose.incidents.sentences import (
     consequence_kind,
     node_list_text,
-    node_name,
     record_clause,
 )
 from labctl.diagnose.incidents.summary import fence_failure_with_cause, summary, with_reason
@@ -66,7 +65,7 @@ class IncidentFormatter:
     offers_twin: bool  # `import` cannot read a file in a node
 
     @cached_property
-    def _loose_ends(self) -> LooseEnds:
+    def loose_ends(self) -> LooseEnds:
         return LooseEnds(self.index, self.devices)
 
     def incident(
@@ -96,7 +95,7 @@ class IncidentFormatter:
         needs_logged_obstacles = not verdict.findings and not draft.is_intended
         obstacles = lasting_obstacles(draft, self.index) if needs_logged_obstacles else []
         findings = [*verdict.findings, *map(_stayed_down, obstacles)]
-        open_actions = self._loose_ends.actions(draft)
+        open_actions = self.loose_ends.actions(draft)
         planned = list(map(_planned_action, open_actions))
         proof = [
             *logged_cause.proof,
@@ -122,7 +121,7 @@ class IncidentFormatter:
             downtime=[_downtime(outage, zone) for outage in draft.outages],
             outage=self._whole_outage(draft, zone),
             planned=planned,
-            unfenced=self._loose_ends.unfenced_nodes(draft),
+            unfenced=self.loose_ends.unfenced_nodes(draft),
             unknown=[*open_questions, *self._doubts_about_downtime(draft)],
             prevention=_distinct(map(self.mask, advice)),
             hints=_distinct(map(shlex.join, verdict.remedies)),
@@ -311,10 +310,7 @@ def _affected_resources(
 def _planned_action(record: ActionRecord) -> OpenAction:
     """Make the result model of an action without a logged result."""
     action = record.event
-    where = node_name(action.node)
-    if action.destination != action.node:
-        where = f"{where} -> {node_name(action.destination)}"
-    message = f"{action.verb} {action.resource} ({where})"  # as the scheduler logs it
+    message = action_text(action)
     return OpenAction(action=action.verb, resource=action.resource, node=action.node, message=message)
 
 

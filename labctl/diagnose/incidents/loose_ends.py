@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 
 from labctl.diagnose.incidents.draft import IncidentDraft
 from labctl.diagnose.incidents.index import ORDER, RecordIndex, node_of, resource_of
+from labctl.diagnose.incidents.sentences import node_name
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.records import EventRecord, LogRecord
 
@@ -20,7 +21,7 @@ class LooseEnds:
     """
 
     def __init__(self, index: RecordIndex, devices: Collection[str]) -> None:
-        self._devices = devices
+        self._index, self._devices = index, devices
         idle_reports = index.all(events.ControllerIdle)
         self._last_idle_position = idle_reports[-1].position if idle_reports else -1
         self._last_result = {
@@ -43,6 +44,17 @@ class LooseEnds:
                 in_plan.setdefault(action.event.resource, []).append(action)
             by_resource |= in_plan
         return [action for actions in by_resource.values() for action in actions]
+
+    def other_actions(self, drafts: Sequence[IncidentDraft]) -> list[ActionRecord]:
+        """List the last action of each resource, such as a start, if it lacks a result and an incident."""
+        last = {action.event.resource: action for action in self._index.all(events.ActionPlanned)}
+        for status in self._index.all(events.StatusRunning):
+            last.pop(status.event.resource, None)
+        actions = list(filter(self._lacks_result, last.values()))
+        if not actions:
+            return []
+        of_incidents = {action for draft in drafts for plan in draft.plans for action in plan.actions}
+        return [action for action in actions if action not in of_incidents]
 
     def _lacks_result(self, action: ActionRecord) -> bool:
         """Whether a service's action could run, and neither a result nor an idle DC follows it."""
@@ -69,6 +81,14 @@ class LooseEnds:
             if all(self._settled_at.get(node, -math.inf) < math.floor(record.at) for node in nodes):
                 unfenced.add(node_of(record))
         return sorted(unfenced)
+
+
+def action_text(action: events.ActionPlanned) -> str:
+    """Describe an action as the scheduler logs it, e.g. "Move db (a -> b)"."""
+    where = node_name(action.node)
+    if action.destination != action.node:
+        where = f"{where} -> {node_name(action.destination)}"
+    return f"{action.verb} {action.resource} ({where})"
 
 
 def _is_result(record: EventRecord[events.OperationEvent]) -> bool:

@@ -104,6 +104,8 @@ class _Notability:
             return not has_started_resource
         if code == "waiting-for-all" and self._aftermath.has_gained_quorum_after(record):
             return False
+        if code == "sbd-unhealthy" and self._aftermath.has_started_with_quorum(record.host, record.at):
+            return False  # sbd starts first, and complains until the node has joined
         if code == "high-load" and self._aftermath.has_worked:
             return False  # load can explain a fault, but is no fault in a working cluster
 

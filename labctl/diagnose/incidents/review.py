@@ -17,7 +17,7 @@ from labctl.diagnose.incidents.aftermath import SIGNS_OF_WORK, Aftermath
 from labctl.diagnose.incidents.caveats import MAX_CONFIRMED, MAX_FAULTS, MAX_INCIDENTS
 from labctl.diagnose.incidents.confirm import SchedulerVerdict
 from labctl.diagnose.incidents.draft import IncidentDraft
-from labctl.diagnose.incidents.final_state import final_problems
+from labctl.diagnose.incidents.final_state import final_problems, unfinished_plan
 from labctl.diagnose.incidents.formatter import IncidentFormatter
 from labctl.diagnose.incidents.index import RecordIndex, node_of, resource_of
 from labctl.diagnose.incidents.inputs import ClusterFiles, SchedulerInputs
@@ -60,7 +60,7 @@ class IncidentReview:
     """All that the files say.
 
     warnings: the other rare ones; if there are incidents, only those after which the cluster has not gone on.
-    diagnosis: what the last status shows to be wrong.
+    diagnosis: what the last status shows to be wrong, and the plans outside the incidents that lack a result.
     left_out: the first lines that are neither explained nor known to be harmless.
     unaccounted: why there can be no all-clear, if lines are left out or a limit has cut some off.
     notes: what limits the answer.  names: if one was asked for, all that the files mention.
@@ -132,11 +132,13 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
     ]
     left_over = account.left_over(explained=(line for draft in with_fault for line in nearby_warnings[draft]))
     left_out = caveats.left_out_lines(logs, left_over, mask)
+    selected = wanted_names if name else set()
+    open_actions = formatter.loose_ends.other_actions(all_drafts)
     return IncidentReview(
         incidents=ranked_incidents(incidents),
         faults=list(map(formatter.fault, newest_faults, fault_ranks(newest_faults))),
         warnings=[formatter.warning(line) for line in warnings],
-        diagnosis=final_problems(index, mask, wanted_names if name else ()),
+        diagnosis=[*final_problems(index, mask, selected), *unfinished_plan(open_actions, selected)],
         left_out=left_out,
         unaccounted=caveats.unaccounted(logs, left_out),
         logs=logs,

@@ -94,7 +94,7 @@ HARMLESS: dict[Occasion, tuple[str, ...]] = {
         # A shutdown. In maintenance, it leaves the resources running.
         r"No reason to expect node \S+ to be down|No match for shutdown action|Stonith/shutdown of ",
         r"\d+ resources? (?:was |were )?active at shutdown|Resource \S+ was active at shutdown",
-        r"Not all clients gone at exit|Exiting with \d+ active IPC client",
+        r"(?:A-)?Sync reply to \S+ failed|Not all clients gone at exit|Exiting with \d+ active IPC client",
         r"Connection to (?:cib_\w+|stonith-ng)\S* (?:failed|closed)|Servant for \S+ .* has terminated",
     ),
     Occasion.QUORUM: (r"No quorum$|Quorum lost|Membership \d+: quorum lost",),

@@ -37,6 +37,7 @@ cib: warning: retrieveCib: Cluster configuration not found: /var/lib/pacemaker/c
 crmd: warning: Couldn't complete CIB registration 1 times... pause and retry
 crmd: warning: FSA: Input I_ELECTION_DC from do_election_check() received in state S_INTEGRATION
 cib: warning: new_event_notification (1200-1400-11): Broken pipe (32)
+cib: warning: A-Sync reply to crmd failed: No message of desired type
 cib: warning: Notification of client crm_mon/5f0c failed
 pengine: warning: Support for 'default-action-timeout' cluster property is deprecated and will be removed
 crmd: warning: Action 4 (db_monitor_0) on a failed (target: 7 vs. rc: 0): Error"""
@@ -49,6 +50,7 @@ corosync: [KNET  ] host: host: 2 has no active links
 corosync: [KNET  ] rx: host: 2 link: 0 is up
 corosync: [KNET  ] pmtud: PMTUD link change for host: 2 link: 0 from 469 to 1397
 corosync: [QUORUM] Members[2]: 1 2
+sbd: warning: inquisitor_child: cluster health check: UNHEALTHY
 sbd: pcmk:  warning: set_servant_health: Node state: pending
 pacemaker-controld: warning: No quorum
 pacemaker-controld: notice: Quorum acquired

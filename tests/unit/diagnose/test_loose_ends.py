@@ -141,6 +141,15 @@ def test_the_actions_without_a_result_are_reported_as_planned(tmp_path, capsys, 
     assert ("planned" in printed(overview, capsys)[0]) == bool(resources)
 
 
+@pytest.mark.parametrize(
+    ("later", "is_open"), [((), True), ((result("start", "db", "a"),), False), ((IDLE,), False)]
+)
+def test_a_start_that_is_only_planned_gets_no_all_clear(tmp_path, capsys, later, is_open):
+    text = log_text((-9, "a", IDLE), (0, "a", "s: Actions: Start db ( a )", transition(1), *later))
+    first_line = printed(overview_of(tmp_path, text), capsys)[0]
+    assert ("Start db (a)" in first_line, first_line.startswith("No incident")) == (is_open, not is_open)
+
+
 def test_a_recovery_that_is_only_planned_says_so(tmp_path):
     failure = result("monitor", "db", "a", "error"), "s: Actions: Recover db ( a -> b )", transition(1)
     [incident] = overview_of(tmp_path, log_text((0, "a", *failure))).incidents

@@ -30,6 +30,7 @@ from labctl.trials.drills.settings import DrillSettings
 from labctl.trials.drills.stored_numbers import StoredNumbers
 from labctl.trials.drills.workload import Workload
 
+PROMPT_ANSWER_SECONDS = 2.0  # before the cluster is asked whether it is idle, which takes seconds
 ANSWER_SECONDS = 30.0  # while the cluster may still be recovering
 IDLE_ANSWER_SECONDS = 4.0  # after that: a service may be ready later than its cluster reports
 LAST_ANSWER_SECONDS = 1.0  # the drill has already failed
@@ -71,7 +72,8 @@ class Testbed:
         allowed = min(self.outcome.settings.max_outage or 0.0, MAX_ANSWER_SECONDS)
         allowed_until = self.workload.last_acknowledged() + allowed
         return (
-            is_answered(timeout=ANSWER_SECONDS, gives_up=self.actions.observer.is_idle)
+            is_answered(timeout=PROMPT_ANSWER_SECONDS)
+            or is_answered(timeout=ANSWER_SECONDS, gives_up=self.actions.observer.is_idle)
             or is_answered(timeout=IDLE_ANSWER_SECONDS)
             or is_answered(timeout=WallSeconds(max(0.0, allowed_until - time.time())))
         )

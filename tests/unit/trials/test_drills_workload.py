@@ -141,7 +141,8 @@ def prepared(members, paths, tmp_path, monkeypatch):
     (tmp_path / "stored").write_text("41\n")
     for name in ("ANSWER_SECONDS", "FIRST_READ_SECONDS"):
         monkeypatch.setattr(testbed, name, 3.0)
-    monkeypatch.setattr(testbed, "IDLE_ANSWER_SECONDS", 0.2)
+    for name in ("PROMPT_ANSWER_SECONDS", "IDLE_ANSWER_SECONDS"):
+        monkeypatch.setattr(testbed, name, 0.2)
 
     def prepare(write="echo $NUMBER >>stored", read="cat stored", **more):
         settings = DrillSettings(leader=shell("echo db1"), write=shell(write), read=shell(read), **more)
@@ -182,6 +183,13 @@ def test_a_silent_service_is_awaited_while_the_cluster_is_busy_or_the_limit_allo
             assert ready.is_answered() == is_answered
         finally:
             recovery.cancel()
+
+
+def test_a_prompt_reply_spares_the_question_whether_the_cluster_is_idle(prepared, monkeypatch):
+    monkeypatch.setattr(testbed, "PROMPT_ANSWER_SECONDS", TIMEOUT)
+    with prepared() as ready:
+        ready.actions.observer.is_idle = pytest.fail
+        assert ready.is_answered()
 
 
 def test_lost_and_unexpected_writes_are_found(prepared, tmp_path):

@@ -5,10 +5,8 @@ from __future__ import annotations
 import errno
 import json
 import os
-import re
 import stat
-from collections import Counter
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
@@ -17,6 +15,7 @@ from labctl.base.errors import BadFile, LabError, UsageError, summary, unknown
 from labctl.base.stored_file import DamagedFile, NewerFile, StoredFile
 from labctl.base.text import Text
 from labctl.course.catalog import Catalog
+from labctl.course.namesakes import ExportFile, by_person, distinct_names
 from labctl.course.records import attempts as attempt_list
 from labctl.course.records import exam_record, older_records
 from labctl.course.records import student as students
@@ -27,38 +26,7 @@ from labctl.course.records.record import ExerciseRecord
 from labctl.course.records.student import comparison_key, tidy_name
 
 MAX_BYTES: Final = 16 * 1024 * 1024  # an export has some ten KiB, and less than one more for each attempt
-# The names that useradd(8) accepts. A host name, which root exports under, is among them.
-MAY_BE_LOGIN: Final = re.compile(r"[A-Za-z0-9_.@$-]+")
 Export = dict[str, Any]
-
-
-@dataclass(frozen=True)
-class ExportFile:
-    """The content of an export.
-
-    named: whether the student has chosen their name. None for labctl 0.7 and earlier, whose exports have no
-    attempts either.
-    """
-
-    student: str
-    named: bool | None
-    host: str
-    lab: str
-    exported: str
-    records: dict[str, ExerciseRecord]
-    has_attempts: bool
-    attempts: tuple[ExerciseAttempt, ...]
-    exams: tuple[Sitting, ...]
-
-    @property
-    def has_chosen_name(self) -> bool:
-        return not MAY_BE_LOGIN.fullmatch(self.student) if self.named is None else self.named
-
-    @property
-    def starts(self) -> list[str]:
-        """When each of its attempts and exams began, in that order. These times tell records apart."""
-        starts = [attempt.started for attempt in self.attempts if attempt.started]
-        return sorted([*starts, *(sitting.started for sitting in self.exams)])
 
 
 @dataclass(frozen=True)
@@ -114,8 +82,8 @@ def merge(folder: Path) -> ClassResults:
     namesakes: dict[str, list[str]] = {}
     for files in files_by_name.values():
         files.sort(key=lambda file: file.exported)
-        name, people = files[-1].student, _by_person(files)
-        names = _distinct_names(people, taken=files_by_name) if len(people) > 1 else [name]
+        name, people = files[-1].student, by_person(files)
+        names = distinct_names(people, taken=files_by_name) if len(people) > 1 else [name]
         exports |= {person: _merged_export(own, person) for person, own in zip(names, people, strict=True)}
         if len(people) > 1:
             namesakes[name] = names
@@ -136,59 +104,6 @@ def on_this_host(course: Catalog) -> ClassResults:
             continue
         exports[record.student] = export(course.ids, record.attempts, record.exams, student=record.student)
     return ClassResults(exports, tuple(damaged), {}, {})
-
-
-def _by_person(files: Sequence[ExportFile]) -> list[list[ExportFile]]:
-    """Divide the exports of one name, oldest first, among the people who have it.
-
-    Equal login names show nothing, and neither do equal host names: the machines of a classroom are copies of
-    one image. Only an export of an older labctl has nothing but its host to go by.
-    """
-    people: list[list[ExportFile]] = []
-    for file in files:
-        if file.has_attempts:
-            same = [own for own in people if any(_is_same_person(earlier, file) for earlier in own)]
-            joined = [earlier for own in same for earlier in own]
-            people = [*(own for own in people if own not in same), [*joined, file]]
-    for file in files:
-        if not file.has_attempts:
-            candidates = [own for own in people if any(_may_be_same_person(file, other) for other in own)]
-            if len(candidates) > 1:
-                candidates = [own for own in candidates if any(_shares_a_pass(file, other) for other in own)]
-            if len(candidates) == 1:
-                candidates[0].append(file)
-            else:
-                people.append([file])
-    return [sorted(own, key=lambda file: file.exported) for own in people]
-
-
-def _is_same_person(earlier: ExportFile, later: ExportFile) -> bool:
-    """Whether the student has chosen the name of both exports, or the later one continues the earlier."""
-    if earlier == later or (earlier.has_chosen_name and later.has_chosen_name):
-        return True
-    # Copies of an image share the attempts that the image had, so only the last one shows the person.
-    return earlier.host == later.host and bool(earlier.starts) and earlier.starts[-1] in later.starts
-
-
-def _may_be_same_person(older: ExportFile, other: ExportFile) -> bool:
-    return older.host == other.host or (older.has_chosen_name and other.has_chosen_name)
-
-
-def _shares_a_pass(older: ExportFile, other: ExportFile) -> bool:
-    passes = {(name, record.passed) for name, record in other.records.items() if record.passed}
-    return any((name, record.passed) in passes for name, record in older.records.items())
-
-
-def _distinct_names(people: Sequence[Sequence[ExportFile]], taken: Collection[str]) -> list[str]:
-    """Name each of several namesakes after their host, and number those whose hosts have one name."""
-    counts = Counter(list(taken))
-    names = []
-    for files in people:
-        name = f"{files[-1].student}@{files[-1].host or '?'}"
-        counts[comparison_key(name)] += 1
-        number = counts[comparison_key(name)]
-        names.append(name if number == 1 else f"{name} ({number})")
-    return names
 
 
 def _merged_export(files: Sequence[ExportFile], student: str) -> Export:

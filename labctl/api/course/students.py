@@ -37,10 +37,10 @@ def last_case(_context: Context, name: str, exercise: str) -> str:
 def dump(_context: Context, name: str, *, as_summaries: bool = False) -> bytes:
     """Return the whole record as bytes, for merge() on another host.
 
-    as_summaries: in the format of labctl 0.7, which has no attempts.
+    as_summaries: for labctl 0.7 and earlier, which know no attempts.
     """
     stored = student.load(student.valid_name(name))
-    return (stored.as_summaries() if as_summaries else stored).model_dump_json().encode()
+    return (stored.dump_summaries() if as_summaries else stored.model_dump_json()).encode()
 
 
 @operation

@@ -120,8 +120,11 @@ class CourseProgress(Frozen):
 
     def with_opened(self, attempt: ExerciseAttempt) -> CourseProgress:
         """Return a copy in which this attempt is the student's latest, and replaces the lab's open one."""
+        # An older labctl has not recorded an attempt's lab. If that still has it open, it reopens it.
         others = [
-            other for other in self.with_current(ExerciseAttempt.left).attempts if other.key != attempt.key
+            other.left() if other.lab in ("", self.lab) else other
+            for other in self.attempts
+            if other.key != attempt.key
         ]
         fields = {
             "active": attempt.exercise,

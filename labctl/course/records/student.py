@@ -83,9 +83,12 @@ class StudentRecord(Frozen):
         attempts = older_records.absorbed(self.attempts, exercises)
         return self.model_copy(update={"attempts": attempts, "cases": {**cases, **self.cases}})
 
-    def as_summaries(self) -> SummaryRecord:
+    def dump_summaries(self) -> str:
+        """Return the record as JSON in the oldest format that can hold it, which every older labctl reads."""
         fields = {name: getattr(self, name) for name in ("student", "cases", "exams", "review")}
-        return SummaryRecord(exercises=summaries(self.attempts), **fields)
+        older = SummaryRecord(format=2 if self.exams else 1, exercises=summaries(self.attempts), **fields)
+        added_by_format_3 = {"exercises": {"__all__": {"all_hints", "ready"}}}
+        return older.model_dump_json(exclude=added_by_format_3, exclude_defaults=True)
 
     def synchronized(self, other: StudentRecord | SummaryRecord, *, other_wins: bool) -> StudentRecord:
         """Merge this record with another host's copy. No attempt, pass or help is lost.

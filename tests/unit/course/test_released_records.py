@@ -87,6 +87,14 @@ def test_the_open_attempt_continues_with_its_help(old):
     assert [entry.result for entry in lab.course().attempts(OPEN).attempts] == ["passed"]
 
 
+@releases(RELEASES[-1:])
+def test_the_attempt_of_a_removed_lab_ends_with_the_next_start(old):
+    lab = Lab(old["lab"])
+    lab.paths.course.unlink()
+    records.begin(lab.paths, SAVED)
+    assert [entry.exercise for entry in lab.course().attempts().attempts if entry.result == "open"] == [SAVED]
+
+
 @releases(RELEASES[1:])  # the first release had no exports
 def test_an_export_is_read_whole_and_adds_nothing_to_a_later_one(old, tmp_path):
     exports = tmp_path / "exports"
@@ -120,7 +128,9 @@ def test_an_instance_that_keeps_its_labctl_can_send_its_record_again_and_again(o
     for record in (sent, answer, sent):
         students.merge(gateway, name, record, is_source=True)
     assert students.dump(gateway, name) == first
-    assert_contains(json.loads(answer)["exercises"], json.loads(sent)["exercises"])
+    own, received = (student.parse_received(record).exercises for record in (sent, answer))
+    for exercise, record in own.items():
+        assert received[exercise] == record.model_copy(update={"all_hints": 0, "ready": False})
 
 
 @releases([release for release in RELEASES if "work.json" in str(recorded(release)["files"].keys())])

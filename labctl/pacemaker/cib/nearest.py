@@ -48,9 +48,15 @@ def nearest_entries(cib: CibConfiguration, xpath: str) -> list[str]:
     wanted_tags = OWNER_TAGS & terms.elements or OWNER_TAGS
     if "group" in wanted_tags & terms.elements:
         wanted_tags = frozenset({"group"})  # its members are part of its description
+    unrelated = {
+        device.get("id", "")
+        for device in cib.element.iter("primitive")
+        if _is_unrelated_fence_device(device, terms)
+    }
     ranked: list[tuple[int, str]] = []
     for entry in cib.element.iter():
-        if entry.tag not in wanted_tags or _is_unrelated_fence_device(entry, terms):
+        subject = entry.get("rsc") or entry.get("id")  # of a constraint, its resource
+        if entry.tag not in wanted_tags or subject in unrelated:
             continue
         shared = terms.values & {value for element in entry.iter() for value in element.attrib.values()}
         is_related = shared or (entry.tag in terms.elements and entry.tag not in UBIQUITOUS)

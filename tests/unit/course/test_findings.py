@@ -7,11 +7,15 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
+from labctl.api.course import marks
+from labctl.api.course.pending import ResultsSoFar
 from labctl.api.exam.convert import _without_repeats
 from labctl.api.exam.results import LostPoints
+from labctl.base.events import Note
 from labctl.base.language import load
 from labctl.base.run import RunResult, run
 from labctl.base.text import translate
+from labctl.cli.output import course_output
 from labctl.course import catalog
 from labctl.course import grade as grading
 from labctl.course.checks.problem import MAX_MESSAGE, PROBLEM, problem_messages
@@ -21,7 +25,7 @@ from labctl.course.files.variables import fill
 from labctl.guest.initiator import records
 from labctl.nodes.facts import Unit
 from labctl.pacemaker.cib.configuration import CibConfiguration
-from labctl.pacemaker.cib.nearest import absent_entries, missing_resource, surplus_entries
+from labctl.pacemaker.cib.nearest import absent_entries, missing_resource, nearest_entries, surplus_entries
 from tests.fakes.recorded import edited
 from tests.unit.course.test_attempt import check, engine, here, host, made  # noqa: F401
 from tests.unit.course.test_checks import observed
@@ -97,6 +101,7 @@ CIB = CibConfiguration(
         <primitive id="fence" class="stonith" type="fence_ipmilan"/>
         <primitive id="web" class="ocf" type="Dummy"/>
         </resources><fencing-topology><fencing-level id="fl" devices="fence" index="1"/></fencing-topology>
+        <constraints><rsc_location id="away" rsc="fence" node="n1" score="-INFINITY"/></constraints>
         </configuration>"""
     )
 )
@@ -117,6 +122,11 @@ def test_a_query_without_a_similar_entry_shows_what_exists(xpath, finding):
 def test_a_resource_that_is_required_by_its_id_is_missed():
     assert missing_resource(CIB, '//primitive[@id="db"]/*') == "the cluster has no resource db"
     assert missing_resource(CIB, "//primitive[@id='web'][@type='apache']") == ""
+
+
+def test_the_constraint_of_a_fence_device_is_not_near_that_of_another_resource():
+    assert nearest_entries(CIB, "//rsc_location[@rsc='db'][@node='n1']") == []
+    assert len(nearest_entries(CIB, "//rsc_location[@rsc='fence'][@node='n2']")) == 1
 
 
 def test_surplus_entries_are_named():
@@ -141,6 +151,17 @@ def test_a_wait_names_the_pending_operations():
     assert busy_with(starting, controller="S_TRANSITION_ENGINE").endswith(
         "(fencing of node3; start of web on node2)"
     )
+
+
+def test_the_terminal_shows_each_problem_of_a_wait_once(here, capsys):
+    exercise = made(checks=[check("said", "command", run="say it", equals="no", on=["node1"], task=1)])
+    event = ResultsSoFar("so far", "busy", marks.of_checks(here, exercise, grading.grade(here, exercise)))
+    others = []
+    show = course_output.with_results_so_far(others.append)
+    for sent in (event, Note("other"), event):
+        show(sent)
+    printed = capsys.readouterr()
+    assert (printed.out, printed.err.count("printed: yes"), others) == ("", 1, [Note("other")])
 
 
 def test_a_node_that_has_joined_under_its_short_name_is_not_awaited():

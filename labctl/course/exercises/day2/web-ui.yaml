@@ -96,9 +96,10 @@ checks:
         problem "$file has the owner $owner and the mode $mode" "$file 파일의 소유자: $owner, 모드: $mode"
       answer=$(curl --silent --insecure --cookie token="$(cat $file)" https://{node1.hostname}:2224/remote/check_auth) ||
         problem "the request to pcsd on node1 failed (curl exited with $?)" "node1의 pcsd에 보낸 요청이 실패했습니다(curl 종료 코드 $?)"
+      start=$(head -c 60 $file)
       [[ $answer = *'"success":true'* ]] ||
-        problem "pcsd on node1 does not accept the content of $file ($size bytes), which begins with: $(head -c 60 $file)" \
-          "node1의 pcsd가 $file 파일의 내용($size바이트)을 받아들이지 않습니다. 파일의 앞부분: $(head -c 60 $file)"
+        problem "pcsd on node1 does not accept the content of $file ($size bytes)${start:+, which begins with: $start}" \
+          "node1의 pcsd가 $file 파일의 내용($size바이트)을 받아들이지 않습니다${start:+. 파일의 앞부분: $start}"
     point:
       en: pcsd on node1 accepts the token, and only root can read it
       ko: node1의 pcsd가 토큰을 받아들이고, root만 토큰을 읽을 수 있습니다

@@ -10,6 +10,7 @@ from labctl.base.context import Context
 from labctl.base.errors import LabError
 from labctl.base.paths import lab_paths, labs_root
 from labctl.base.text import Text
+from labctl.bubble import power_record
 from labctl.bubble import start as bubble
 from labctl.lab import record
 from labctl.lab.down import labs
@@ -46,6 +47,12 @@ def states(_: Context) -> dict[str, bool]:
     """
     running = set(bubble.running(labs_root()))
     return {name: name in running for name in labs()}
+
+
+@operation
+def nodes_off(_: Context) -> dict[str, list[str]]:
+    """Return the nodes that are powered off in each running lab, by the lab's name."""
+    return {name: power_record.nodes_off(root) for name, root in bubble.roots(labs_root()).items()}
 
 
 def _lab_info(name: str) -> LabInfo:

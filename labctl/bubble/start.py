@@ -10,7 +10,7 @@ import json
 import os
 import signal
 import socket
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -99,7 +99,20 @@ def running(labs: Path) -> list[str]:
 
     A lab runs if /proc has the PID 1 of its namespaces (its bubble), or the unshare(1) that starts it.
     """
-    names = set()
+    return sorted({name for name, _ in _processes(labs)})
+
+
+def roots(labs: Path) -> dict[str, Path]:
+    """Return the root directory of each running lab's bubble, by name. /proc is read only once."""
+    return {
+        name: processes.PROC / f"{pid}/root"
+        for name, pid in _processes(labs)
+        if processes.parent_of_init(pid)
+    }
+
+
+def _processes(labs: Path) -> Iterator[tuple[str, int]]:
+    """Yield the lab's name and the process id of each bubble's PID 1, and of its starter."""
     for pid, argv in processes.owned():
         runs_a_bubble = len(argv) >= 3 and argv[-2] == MODULE
         if not runs_a_bubble:
@@ -109,8 +122,7 @@ def running(labs: Path) -> list[str]:
             continue
         # Count a bubble's PID 1 and its starter, but not a labctl in a container, which has the same paths.
         if processes.parent_of_init(pid) or not processes.is_nested(pid):
-            names.add(lab_root.name)
-    return sorted(names)
+            yield lab_root.name, pid
 
 
 def start(

@@ -12,7 +12,7 @@ from pydantic import JsonValue
 from starlette.types import Receive, Scope, Send
 
 from labctl.api.lab import Lab
-from labctl.api.ls import states
+from labctl.api.ls import nodes_off, states
 from labctl.api.up import set_defaults
 from labctl.base.context import current
 from labctl.base.errors import BadFile, HostLacks, UsageError
@@ -59,10 +59,14 @@ class ThisHost(ClassBackend):
     def observe(self, record: ClassRecord) -> dict[str, PlacedLab]:
         """Return the state of each enrolled student's lab, by student id."""
         is_running_by_lab = states(current())  # has only the labs that exist
-        return {
-            student.id: PlacedLab(_state(student, is_running_by_lab.get(record.lab_of(student))))
-            for student in record.enrolled
-        }
+        off_by_lab = nodes_off(current())
+
+        def placed(student: Student) -> PlacedLab:
+            lab = record.lab_of(student)
+            state = _state(student, is_running_by_lab.get(lab))
+            return PlacedLab(state, nodes_off=off_by_lab.get(lab, ()) if state == "running" else ())
+
+        return {student.id: placed(student) for student in record.enrolled}
 
     def check(self, record: ClassRecord, pending: Mapping[str, PlacedLab], *, overcommit: bool) -> None:
         """Raise HostLacks unless this host has enough memory and disk space for the pending labs."""

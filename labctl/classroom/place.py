@@ -28,11 +28,13 @@ class PlacedLab:
 
     host: the Incus member on which it runs.
     copied: when its latest usable copy was made, in seconds since the epoch.
+    nodes_off: those of a running lab that are powered off; they are known only on this host.
     """
 
     state: LabState
     host: str | None = None
     copied: float | None = None
+    nodes_off: Sequence[str] = ()
 
 
 class Page(Protocol):

@@ -102,6 +102,7 @@ class StudentStatus(Person):
     state: LabState = Field(
         description="Of the lab. lost: its host is offline. unknown: Incus does not answer."
     )
+    nodes_off: list[str] = Field(description="The running lab's nodes that are off; always empty on Incus.")
     host: str | None = Field(description="The member of the Incus cluster on which the lab runs.")
     copied: float | None = Field(description="When its latest copy was made, in seconds since the epoch.")
     exercise: str | None = Field(

@@ -161,7 +161,9 @@ def status_table(result: ClassStatus) -> tuple[list[str], list[list[str]]]:
         [
             student.id,
             _who(student),
-            STATES[student.state],
+            Text("off: {nodes}", nodes=", ".join(student.nodes_off))
+            if student.nodes_off
+            else STATES[student.state],
             Text("opened") if student.opened else "",
             Text("exam") if student.exam else student.exercise or "",
             _progress(student, result.time),

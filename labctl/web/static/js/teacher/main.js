@@ -31,10 +31,11 @@ function Header() {
   return html`
     <header class="row wrap">
       <img src="favicon.svg" alt="" width="28" height="28" />
-      <h1 class="grow row">
+      <h1 class="row">
         ${t("Teacher's page")}
         <span class="muted">${state.status?.name}</span>
       </h1>
+      <${Assignment} assignment=${state.status?.assignment} />
       ${state.status?.free &&
       html`
         <${FreeResources} free=${state.status.free} />
@@ -52,6 +53,18 @@ function Header() {
         ${dark ? t("Light") : t("Dark")}
       <//>
     </header>
+  `;
+}
+
+function Assignment({ assignment }) {
+  return html`
+    <p class="assignment grow clipped" data-assignment=${assignment?.name}>
+      ${assignment &&
+      t("{passed} of {total} have passed “{title}”", {
+        ...assignment,
+        title: assignment.title ?? assignment.name,
+      })}
+    </p>
   `;
 }
 
@@ -151,7 +164,7 @@ function Content() {
     `}
     <${Toolbar} status=${status} shown=${shown} onShow=${setShown} />
     <${Banner} />
-    <${StudentTable} status=${status} students=${byNeed(status).filter(groups(status)[shown].has)} />
+    <${StudentTable} status=${status} students=${byNeed(status.students).filter(groups(status)[shown].has)} />
     ${status.on_this_host &&
     html`
       <p class="row small muted" data-shared-host>

@@ -6,17 +6,25 @@ import { state, update } from "../state/store.js";
 import { Badge, Empty, IconButton } from "../ui/controls.js";
 import { html } from "../ui/html.js";
 import { Icon } from "../ui/icons.js";
-import { Prose } from "../ui/prose.js";
 import { ResetDialog } from "./dialogs.js";
-import { failingSeconds, isStuck, nameOf } from "./students.js";
+import { nameOf } from "./students.js";
 
 const minutes = (seconds) => Math.max(0, Math.floor(seconds / 60));
 
-function LabState({ lab, waiting }) {
+function LabState({ lab, nodesOff, waiting }) {
+  const running = nodesOff.length
+    ? [
+        "warn",
+        "power",
+        nodesOff.length > 1
+          ? t("{count} nodes off", { count: nodesOff.length })
+          : t("{node} off", { node: nodesOff[0] }),
+      ]
+    : ["good", "play", t("Running")];
   const [tone, icon, text] = waiting
     ? ["info", "spinner", t("Changing")]
     : {
-        running: ["good", "play", t("Running")],
+        running,
         starting: ["info", "spinner", t("Starting")],
         stopped: ["warn", "power", t("Powered off")],
         absent: ["bad", "failed", t("Missing")],
@@ -46,22 +54,35 @@ function Progress({ student, status }) {
       <span class="muted clipped">${t("Exercise not opened")}</span>
     `;
   if (!student.failing.length) return null;
-  const [{ id, task, expected }] = student.failing;
-  const stuck = isStuck(student, status);
+  const [{ id, task, expected, seconds }] = student.failing;
+  const text = expected?.replaceAll("`", "") ?? id;
+  const stuck = student.needs_help;
   return html`
     <div class="row grow" data-failing=${id}>
-      <span class="grow clipped" title=${expected?.replaceAll("`", "")}>
+      <span class="grow clipped" title=${text}>
         ${task &&
         html`
           <b>${t("Task {number}", { number: task })}${": "}</b>
         `}
-        <${Prose} text=${expected ?? id} />
+        ${text}
       </span>
       <${Badge} tone=${stuck ? "warn" : "neutral"} icon=${stuck ? "alert" : "clock"}>
-        ${t("{minutes} min", { minutes: minutes(failingSeconds(student, status)) })}
+        ${t("{minutes} min", { minutes: minutes(seconds) })}
       <//>
     </div>
   `;
+}
+
+/** The result in the exercise that the teacher has assigned, wherever the student is now. */
+function Assigned({ student: { assigned, passed_assigned: passed } }) {
+  if (!assigned) return null;
+  return passed
+    ? html`
+        <${Badge} tone="good" icon="done" title=${assigned} data-assigned="passed">${t("Passed")}<//>
+      `
+    : html`
+        <span class="muted" title=${assigned} data-assigned="open">${t("Not yet")}</span>
+      `;
 }
 
 function Host({ student: { host, copied }, now }) {
@@ -76,7 +97,7 @@ function Host({ student: { host, copied }, now }) {
 }
 
 function Row({ student, status, withHost }) {
-  const { time, job } = status;
+  const { time, job, assignment } = status;
   // Without an answer, the last known state would still say "Running" after `class down`.
   const lab = state.connection === "open" ? student.state : "unknown";
   const reset = () =>
@@ -90,7 +111,8 @@ function Row({ student, status, withHost }) {
       data-student=${student.id}
       data-exercise=${student.exercise}
       data-lab=${lab}
-      data-stuck=${isStuck(student, status)}
+      data-off=${student.nodes_off.join(" ")}
+      data-stuck=${student.needs_help}
     >
       <th scope="row">
         <div class="row">
@@ -99,12 +121,25 @@ function Row({ student, status, withHost }) {
           <span class="name clipped muted" title=${student.number}>${student.number}</span>
         </div>
       </th>
-      <td><${LabState} lab=${lab} waiting=${lab !== "unknown" && job?.waiting.includes(student.id)} /></td>
+      <td>
+        <${LabState}
+          lab=${lab}
+          nodesOff=${student.nodes_off}
+          waiting=${lab !== "unknown" && job?.waiting.includes(student.id)}
+        />
+      </td>
       ${withHost &&
       html`
         <td><${Host} student=${student} now=${time} /></td>
       `}
-      <td class="exercise clipped" title=${student.exam?.exam ?? student.exercise}>
+      ${assignment &&
+      html`
+        <td><${Assigned} student=${student} /></td>
+      `}
+      <td
+        class="exercise clipped"
+        title=${student.exam?.exam ?? [student.title, student.exercise].filter(Boolean).join(" · ")}
+      >
         ${student.exam ? t("Exam") : (student.title ?? student.exercise)}
       </td>
       <td class="progress" data-progress=${student.progress}>
@@ -164,7 +199,8 @@ export function StudentTable({ status, students }) {
     t("Student"),
     t("Lab"),
     ...(withHost ? [t("Host")] : []),
-    t("Exercise"),
+    ...(status.assignment ? [t("Assigned")] : []),
+    t("Current exercise"),
     status.students.every((student) => student.exam) ? t("Exam") : t("Failing check"),
     t("Hints"),
     t("Solution"),

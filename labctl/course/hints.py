@@ -30,6 +30,14 @@ def points_of(exercise: Exercise) -> list[OpenPoint]:
     return [*(OpenPoint(check.id, check.task) for check in checks), *unchecked]
 
 
+def tasks_of_hint(exercise: Exercise, hint: Hint) -> list[int]:
+    """Return the numbers of the tasks that a hint helps with, the closest first."""
+    if not hint.checks:
+        return list(hint.tasks or range(1, len(exercise.tasks) + 1))
+    task_by_check = {check.id: check.task for check in exercise.checks}
+    return list(dict.fromkeys(task for name in hint.checks if (task := task_by_check.get(name))))
+
+
 def revealed(paths: LabPaths, exercise: Exercise) -> list[int]:
     """The indexes of the hints that this attempt has used, in that order."""
     return _revealed(paths, exercise, progress.load(paths))

@@ -9,6 +9,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
+from labctl.api.course.pending import ResultsSoFar
 from labctl.api.course.results import ExerciseChosen, ResetAdvanced, StepFinished, StepStarted
 from labctl.api.lab import Lab
 from labctl.api.trials.drill_result import FaultMeasured
@@ -139,6 +140,8 @@ def _entry(event: events.Event) -> LogEntry:
             return LogEntry(kind="output", message=event.message, data=event.output)
         case FaultMeasured():
             return LogEntry(kind="fault", message=event.message, data=event.fault)
+        case ResultsSoFar():
+            return LogEntry(kind="marks", message=event.message, data=event.marks)
         case events.StageStarted():
             return LogEntry(kind="stage", message=event.message)
     return LogEntry(kind="warning" if isinstance(event, events.Warned) else "note", message=event.message)

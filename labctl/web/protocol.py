@@ -61,7 +61,7 @@ class CourseState(AttemptState):
 
 
 class LogEntry(Result):
-    kind: Literal["stage", "note", "warning", "step", "output", "fault"]
+    kind: Literal["stage", "note", "warning", "step", "output", "fault", "marks"]
     message: Message
     data: Result | None = None
 

@@ -15,6 +15,7 @@ from labctl.course import attempt_notes, catalog, guide, needs, next_exercise, s
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.exercise import Exercise, ExplainedStep
 from labctl.course.files.variables import fill
+from labctl.course.hints import tasks_of_hint
 from labctl.course.records.progress import CourseProgress
 from labctl.diagnose.checks.result import CheckResult, CheckStatus
 from labctl.host import vm_needs
@@ -226,6 +227,7 @@ def hints(
         hints=[env.fill_text(exercise.hints[index].text) for index in shown],
         total=len(exercise.hints),
         exhausted=exhausted,
+        tasks=[tasks_of_hint(exercise, exercise.hints[index]) for index in shown],
     )
 
 

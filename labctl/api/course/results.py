@@ -304,6 +304,7 @@ class Hints(Result):
     total: int
     exhausted: bool = Field(description="All hints had been revealed before this call.")
     notice: Message | None = optional(description="Only if no hint was recorded, and why.")
+    tasks: list[list[int]] = internal([])  # for each hint, the numbers of the tasks that it helps with
 
 
 class SolutionStep(Result):

@@ -15,6 +15,7 @@ from labctl.classroom import lifecycle, process
 from labctl.classroom.record import GatewaySettings, Store
 from labctl.classroom.roster import RosterEntry
 from labctl.course.exam import open_exam
+from labctl.course.exam.scoring import NOT_CHECKED
 from labctl.course.records import student
 from labctl.lab import resolved
 from labctl.lab.up.options import LabOptions
@@ -148,6 +149,16 @@ def test_the_clock_is_in_every_view_and_the_paper_keeps_its_position(tab, contex
     tab.press("to-exam")
     tab.see(view="exam")
     expect(last_task).to_be_in_viewport()
+
+
+def test_what_was_not_checked_is_one_list_in_its_task(tab, context, labs):
+    [task] = [task for task in PAPER.tasks if task.id == "web"]
+    failed, *skipped = task.points
+    finish(labs[0], begin(labs[0]), {failed: "it is missing"} | dict.fromkeys(skipped, NOT_CHECKED))
+    open_page(tab, context, states.two_sites())
+    tab.go("exam")
+    expect(tab.find(tab.see(task="web"), lost=True)).to_have_count(1)
+    assert_readable(tab, tab.see(unchecked=len(skipped)))
 
 
 def test_a_late_result_is_marked(tab, context, labs):

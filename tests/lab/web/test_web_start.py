@@ -14,7 +14,7 @@ from labctl.base.errors import USAGE
 from labctl.base.paths import state_root
 from labctl.base.run import run
 from labctl.web.app import STATIC
-from tests.rig.driver import FAMILY, ROOT
+from tests.rig.driver import FAMILY, ROOT, labctl
 from tests.rig.page import new_tab
 from tests.rig.web import healthy, serving
 
@@ -33,7 +33,7 @@ def test_web_takes_the_options_of_up_and_a_restart_changes_nothing(make_lab, bro
         events.until("state", healthy)
 
     lab.on("node1", "pcs", "property", "set", "stonith-enabled=false")
-    lab("fault", "inject", "power-off", "node2")
+    labctl("fault", "inject", "power-off", "node2", "--lab", lab.name)
     with serving(lab.name, *options) as client, new_tab(browser) as tab:  # a restart changes nothing
         fencing = lab.on("node1", "crm_attribute", "--name=stonith-enabled", "--query", "--quiet")
         assert fencing.stdout.split() == ["false"]

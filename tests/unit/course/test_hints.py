@@ -3,6 +3,7 @@
 import pytest
 
 from labctl.course import attempt_notes, catalog, hints
+from labctl.course.files.exercise import Hint
 from labctl.course.records import progress
 from tests.rig import records
 
@@ -40,6 +41,15 @@ def test_a_hint_with_checks_is_only_for_those_and_the_closest_comes_first(paths)
     hints.reveal(paths, APACHE, [hints.OpenPoint("starts", 2)])
     [index] = hints.revealed(paths, APACHE)
     assert APACHE.hints[index].checks[0] == "starts"
+
+
+def test_a_hint_belongs_to_its_tasks_or_to_those_of_its_checks():
+    def tasks(**targets):
+        return hints.tasks_of_hint(APACHE, Hint(en="any", **targets))
+
+    assert tasks(tasks=[3]) == [3]
+    assert tasks(checks=["boot", "starts", "fencing"]) == [4, 2]
+    assert tasks() == list(range(1, len(APACHE.tasks) + 1))
 
 
 def test_an_attempt_of_an_older_version_keeps_its_hints(paths):

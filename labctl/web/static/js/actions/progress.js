@@ -10,7 +10,9 @@ const SHOWN_LINES = 3;
 export function Progress({ operation, title }) {
   const { progress, stage, log } = operation;
   const step = progress?.message ?? stage;
-  const lines = log.filter((line) => ["note", "warning", "step"].includes(line.kind)).slice(-SHOWN_LINES);
+  const lines = log
+    .filter((line) => ["note", "warning", "step", "marks"].includes(line.kind))
+    .slice(-SHOWN_LINES);
   return html`
     <${Notice} icon="spinner" data-running=${operation.action}>
       <b role="status">${title}</b>

@@ -1,5 +1,5 @@
 // Creating, restoring and deleting snapshots.
-import { bytes, language, t } from "../state/language.js";
+import { bytes, dateAndTime, t } from "../state/language.js";
 import { lastOperation, run, runningOperation } from "../state/operations.js";
 import { useQuery } from "../state/query.js";
 import { ofLab } from "../state/server.js";
@@ -136,15 +136,13 @@ function Saved({ snapshots, damaged }) {
       onClick=${() => remove(name)}
     />
   `;
-  const date = (created) =>
-    new Date(created).toLocaleString(language(), { dateStyle: "medium", timeStyle: "short" });
   return html`
     ${snapshots.map(
       ({ name, created, size, note }) => html`
         <div class="card row" key=${name} data-snapshot=${name}>
           <div class="grow">
             <b>${name}</b>
-            <p class="small muted">${date(created)} · ${bytes(size)}</p>
+            <p class="small muted">${dateAndTime(created)} · ${bytes(size)}</p>
             ${note &&
             html`
               <p class="small">${note}</p>

@@ -8,18 +8,20 @@ import { ofLab } from "../state/server.js";
 import { labRuns, state } from "../state/store.js";
 import { showView } from "../state/views.js";
 import { Button, IconButton, Notice, Section } from "../ui/controls.js";
-import { html } from "../ui/html.js";
+import { html, useState } from "../ui/html.js";
 import { Panel } from "../ui/panel.js";
 import { Loaded } from "../ui/problem.js";
 import { Prose } from "../ui/prose.js";
+import { Attempts } from "./attempts.js";
 import { Debrief } from "./debrief.js";
 import { ExampleButton, ExampleOffer } from "./example.js";
-import { Hints, Revealed, Solution, showSolution } from "./help.js";
+import { NoHint, Revealed, Solution, showSolution } from "./help.js";
 import { Lesson, Question } from "./lesson.js";
 import { NextUp } from "./listing.js";
 import { Manual } from "./manuals.js";
 import { finishExercise, restartExercise } from "./start.js";
 import { Tasks, UpcomingTasks } from "./tasks.js";
+import { TeacherHelp } from "./teacher-help.js";
 
 /** assignment: see useAssignment(). */
 export function ExerciseView({ listing, assignment: { exercise, start, held, query, changing } }) {
@@ -29,7 +31,12 @@ export function ExerciseView({ listing, assignment: { exercise, start, held, que
     `;
   if (exercise)
     return html`
-      <${Exercise} exercise=${exercise} listing=${listing} isReading=${Boolean(held)} />
+      <${Exercise}
+        key=${state.course.started}
+        exercise=${exercise}
+        listing=${listing}
+        isReading=${Boolean(held)}
+      />
     `;
   const title =
     changing?.action === "course.finish" ? t("Ending the exercise") : t("Preparing the lab for the exercise");
@@ -95,16 +102,36 @@ function ofAttempt(action) {
   return current ? operation : null;
 }
 
+/** The attempt's last full check: {time, done, marks, notes}. A full disk keeps it from being recorded. */
+function lastCheck() {
+  const recorded = state.course.last_check;
+  const operation = ofAttempt("course.check");
+  const isRecorded = !operation || recorded?.time >= Math.floor(operation.started);
+  return isRecorded ? recorded : { ...operation.result, time: operation.ended };
+}
+
+/** The hints that this attempt has used. operation: the last request for one. */
+function useHints(operation) {
+  const { started, revision } = state.course;
+  const { data } = useQuery(ofLab("course/hints"), { query: { attempt: started }, revision });
+  // The operation's result arrives first, but lacks hints that the command line reveals later.
+  const asked = operation?.result;
+  const { hints = [], tasks = [] } = (data?.hints.length > (asked?.hints.length ?? 0) ? data : asked) ?? {};
+  const newest = asked && !asked.notice ? asked.hints.length : 0;
+  return hints.map((text, index) => ({
+    number: index + 1,
+    text,
+    tasks: tasks[index] ?? [],
+    cause: index + 1 === newest && operation.id,
+  }));
+}
+
 /** isReading: the worked example is still beside the tasks, as during the start. */
 function Exercise({ exercise, listing, isReading }) {
-  const { passed, revision } = state.course;
-  const hints = useQuery(ofLab("course/hints"), { revision });
+  const { passed, started } = state.course;
   const hint = ofAttempt("course.hint");
-  // The operation's result arrives first, but lacks hints that the command line reveals later.
-  const shownHints = [hint?.result.hints ?? [], hints.data?.hints ?? []].reduce((a, b) =>
-    b.length > a.length ? b : a,
-  );
-  const check = ofAttempt("course.check");
+  const shownHints = useHints(hint);
+  const [teacherAsked, setTeacherAsked] = useState(null); // the time of the click
   const solution = ofAttempt("course.solve");
   const checking = runningOperation("course.check");
   const solving = runningOperation("course.solve");
@@ -134,17 +161,28 @@ function Exercise({ exercise, listing, isReading }) {
   const notes = Notes({ exercise });
   if (exercise.experiment)
     return html`
-      <${Lesson}
-        key=${state.course.started}
-        exercise=${exercise}
-        listing=${listing}
-        tools=${tools}
-        heading=${Heading({ exercise })}
-      >
+      <${Lesson} exercise=${exercise} listing=${listing} tools=${tools} heading=${Heading({ exercise })}>
         ${notes}
         <${Reading} exercise=${exercise} />
       <//>
     `;
+  const help = state.student?.teacher
+    ? html`
+        <${Button} icon="bulb" data-do="solution" onClick=${() => setTeacherAsked(Date.now())}>
+          ${t("Hints and solution")}
+        <//>
+      `
+    : html`
+        <${Button}
+          icon="bulb"
+          data-do="hint"
+          onClick=${() => run({ action: "course.hint" })}
+          disabled=${shownHints.length >= exercise.hints || Boolean(runningOperation("course.hint"))}
+        >
+          ${t("Hint")} ${shownHints.length}/${exercise.hints}
+        <//>
+        <${Button} data-do="solution" disabled=${unavailable} onClick=${showSolution}>${t("Solution")}<//>
+      `;
   const footer =
     !passed &&
     html`
@@ -157,19 +195,11 @@ function Exercise({ exercise, listing, isReading }) {
       >
         ${t("Check my work")}
       <//>
-      <${Button}
-        icon="bulb"
-        data-do="hint"
-        onClick=${() => run({ action: "course.hint" })}
-        disabled=${shownHints.length >= exercise.hints || Boolean(runningOperation("course.hint"))}
-      >
-        ${t("Hint")} ${shownHints.length}/${exercise.hints}
-      <//>
-      <${Button} data-do="solution" disabled=${unavailable} onClick=${showSolution}>${t("Solution")}<//>
+      ${help}
     `;
 
   return html`
-    <${Panel} title=${t("Exercise")} tools=${tools} footer=${footer}>
+    <${Panel} title=${t("Exercise")} tools=${tools} footer=${footer} text=${`attempt ${started}`}>
       <${Heading} exercise=${exercise} />
       ${passed &&
       html`
@@ -181,7 +211,7 @@ function Exercise({ exercise, listing, isReading }) {
       html`
         <${ExampleOffer} />
       `}
-      <${Tasks} exercise=${exercise} check=${check} checking=${Boolean(checking)} />
+      <${Tasks} exercise=${exercise} check=${lastCheck()} checking=${checking} hints=${shownHints} />
       ${checking &&
       html`
         <${Revealed} cause=${checking.id}>
@@ -190,9 +220,13 @@ function Exercise({ exercise, listing, isReading }) {
       `}
       ${notes}
       ${!passed &&
-      (shownHints.length > 0 || hint?.result.notice) &&
+      hint?.result.notice &&
       html`
-        <${Hints} hints=${shownHints} notice=${hint?.result.notice} cause=${hint?.id} />
+        <${NoHint} notice=${hint.result.notice} cause=${hint.id} />
+      `}
+      ${teacherAsked &&
+      html`
+        <${TeacherHelp} cause=${`teacher ${teacherAsked}`} />
       `}
       ${solving?.request.run &&
       html`
@@ -206,6 +240,7 @@ function Exercise({ exercise, listing, isReading }) {
         <${Solution} operation=${solution} />
       `}
       <${Reading} exercise=${exercise} />
+      <${Attempts} name=${exercise.id} />
     <//>
   `;
 }

@@ -26,24 +26,22 @@ export function Revealed({ cause, block = "nearest", children }) {
   `;
 }
 
-export function Hints({ hints, notice, cause }) {
+/** cause: the operation that has just revealed it, if any. */
+export function Hint({ number, text, cause }) {
   return html`
-    <${Section} title=${t("Hints")} aria-live="polite">
-      ${hints.map(
-        (text, index) => html`
-          <${Revealed} key=${index} cause=${index === hints.length - 1 && !notice && cause}>
-            <${Notice} icon="bulb" data-hint=${index + 1}>
-              <p><${Prose} text=${text} /></p>
-            <//>
-          <//>
-        `,
-      )}
-      ${notice &&
-      html`
-        <${Revealed} cause=${cause}>
-          <p class="small muted" data-no-hint><${Prose} text=${notice} /></p>
-        <//>
-      `}
+    <${Revealed} cause=${cause}>
+      <${Notice} icon="bulb" role="status" data-hint=${number}>
+        <p class="small"><${Prose} text=${text} /></p>
+      <//>
+    <//>
+  `;
+}
+
+/** Why the operation `cause` has revealed no hint. */
+export function NoHint({ notice, cause }) {
+  return html`
+    <${Revealed} cause=${cause}>
+      <p class="small muted" role="status" data-no-hint><${Prose} text=${notice} /></p>
     <//>
   `;
 }

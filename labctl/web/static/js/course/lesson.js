@@ -20,10 +20,7 @@ export function Lesson({ exercise, listing, tools, heading, children }) {
   const next = useNextExercise(exercise, listing);
 
   // An interruption may have come between the measurement and the pass. Another prediction completes it.
-  const isPassed =
-    state.course.passed ||
-    listing.data?.exercises.some((entry) => entry.id === exercise.id && entry.state === "done");
-  const isExplained = result && isPassed && !running;
+  const isExplained = result && state.course.passed && !running;
   const footer = isExplained
     ? next &&
       html`

@@ -7,6 +7,7 @@ import { html } from "../ui/html.js";
 import { Icon } from "../ui/icons.js";
 import { Panel } from "../ui/panel.js";
 import { Loaded } from "../ui/problem.js";
+import { Attempts } from "./attempts.js";
 import { canStart, nextOf, startExercise } from "./start.js";
 
 const passed = (exercises) => exercises.filter((exercise) => exercise.state === "done").length;
@@ -37,6 +38,7 @@ export function CourseView({ listing }) {
               `,
             )}
           <//>
+          <${Attempts} exercises=${data.exercises} />
         `}
       <//>
     <//>

@@ -2,7 +2,7 @@
 import { confirm } from "../actions/confirm.js";
 import { examIsOpen } from "../exam/sitting.js";
 import { openLab } from "../state/connection.js";
-import { language, t } from "../state/language.js";
+import { dateAndTime, t } from "../state/language.js";
 import { runningOperation } from "../state/operations.js";
 import { ofLab, request } from "../state/server.js";
 import { labRuns, state, update } from "../state/store.js";
@@ -82,15 +82,26 @@ const startQuestion = (title) => ({
   verb: t("Start"),
 });
 
+function OtherSaves({ saves }) {
+  const names = saves.map(({ snapshot, created }) => `${snapshot} (${dateAndTime(created)})`).join(", ");
+  return html`
+    <p class="small muted" data-other-saves>
+      ${t("Under Snapshots, you can restore your other work on it: {names}", { names })}
+    </p>
+  `;
+}
+
 /** action: starts from the beginning. */
 function savedWorkQuestion(saved, title, action) {
-  const time = new Date(saved.created).toLocaleString(language(), {
-    dateStyle: "medium",
-    timeStyle: "short",
-  });
+  const time = dateAndTime(saved.created);
   return {
     title: t("Continue “{title}”?", { title }),
     text: t("Your unfinished work on this exercise was saved on {time}.", { time }),
+    details:
+      saved.others?.length > 0 &&
+      html`
+        <${OtherSaves} saves=${saved.others} />
+      `,
     verb: t("Continue my work"),
     instead: { verb: t("Start from the beginning"), action },
   };

@@ -6,7 +6,7 @@ import { Notice } from "../ui/controls.js";
 import { html, useEffect, useRef, useState } from "../ui/html.js";
 import { Icon } from "../ui/icons.js";
 import { Prose } from "../ui/prose.js";
-import { useOnce } from "./help.js";
+import { Hint, useOnce } from "./help.js";
 
 /** Live grading skips the checks that disturb the lab. For those tasks, the last full check counts. */
 function markOf(number, live, graded) {
@@ -26,7 +26,7 @@ const skipped = (live, { id }) => live?.points.some((point) => point.id === id &
 
 /**
  * Scrolls to the open work in `section`: after a failed check, and when the student has finished a task.
- * failedCheck: the id of that check's operation.  number: of the current task.
+ * failedCheck: the time of that check.  number: of the current task.
  */
 function useOpenWorkInView(section, failedCheck, number, checking) {
   const openWork = () => section.current.querySelector("[aria-current], [data-further], [data-grade]");
@@ -44,10 +44,19 @@ function useOpenWorkInView(section, failedCheck, number, checking) {
   }, [number]);
 }
 
-/** check: the operation of the attempt's last full check, if there was one. */
-export function Tasks({ exercise, check, checking }) {
-  const graded = check?.result.marks;
-  const { marks, problem, passed } = state.course;
+/** A hint stands at the first of its tasks that is not done, or else at the last. */
+const placeOf = (hint, tasks) =>
+  hint.tasks.find((number) => tasks[number - 1]?.state !== "done") ?? hint.tasks.at(-1);
+
+/**
+ * check: the attempt's last full check, if there was one.  checking: the operation of a running one.
+ * hints: those that were revealed, each with the numbers of its tasks.
+ */
+export function Tasks({ exercise, check, checking, hints }) {
+  const graded = check?.marks;
+  const { problem, passed } = state.course;
+  // Live grading pauses during a check, which reports its results while it waits for the cluster.
+  const marks = checking?.log.findLast(({ kind }) => kind === "marks")?.data ?? state.course.marks;
   const live = marks?.exercise === exercise.id ? marks : null;
   const tasks = exercise.tasks.map((text, index) => ({
     state: "unknown",
@@ -63,14 +72,34 @@ export function Tasks({ exercise, check, checking }) {
   // Before any work, everything is missing, and the list would only push the other tasks out of view.
   const hasBegun = state.course.has_typed || Boolean(graded);
   const ready = live?.ok && !current && !others.length;
-  const hasFailed = Boolean(check) && !check.result.done && !ready && !passed && !checking;
+  const hasFailed = Boolean(check) && !check.done && !ready && !passed && !checking;
+  // The verdict stays where the check has stopped, and does not move on to tasks that were not tried yet.
+  const stoppedAt = graded?.tasks.find((task) => task.state === "failed")?.number;
+  const awaitsTest = (task) => task.problems.some((finding) => skipped(live, finding));
+  const judged = tasks.find(
+    (task) => task.state === "failed" && (task.number === stoppedAt || awaitsTest(task)),
+  );
   const verdict =
     hasFailed &&
     html`
-      <p class="verdict small" role="status" data-grade="failed">${t("The last check did not pass.")}</p>
+      <p class="verdict small" role="status" data-grade="failed">
+        ${t("The last check did not pass.")}
+        ${judged &&
+        awaitsTest(judged) &&
+        ` ${t("When you have corrected it, select “Check my work” again.")}`}
+      </p>
     `;
+  const finalVerdict = !judged && (!stoppedAt || unrepeated.length > 0) && verdict;
+  const hintsAt = (number) =>
+    hints
+      .filter((hint) => !passed && placeOf(hint, tasks) === number)
+      .map(
+        (hint) => html`
+          <${Hint} key=${hint.number} ...${hint} />
+        `,
+      );
   const section = useRef();
-  useOpenWorkInView(section, hasFailed && check.id, current?.number, checking);
+  useOpenWorkInView(section, hasFailed && check.time, current?.number, checking);
   return html`
     <section class="stack" ref=${section}>
       <div class="row">
@@ -80,8 +109,14 @@ export function Tasks({ exercise, check, checking }) {
       <ol class="stack">
         ${tasks.map(
           (task) => html`
-            <${Task} key=${task.number} task=${task} current=${task === current} hasBegun=${hasBegun}>
-              ${task === current && verdict}
+            <${Task}
+              key=${task.number}
+              task=${task}
+              current=${task === current}
+              hasBegun=${hasBegun}
+              hints=${hintsAt(task.number)}
+            >
+              ${task === judged && verdict}
             <//>
           `,
         )}
@@ -89,7 +124,7 @@ export function Tasks({ exercise, check, checking }) {
       ${others.length > 0
         ? html`
             <div class="stack" data-further>
-              ${!current && verdict}
+              ${finalVerdict}
               <details class="card" open=${!current && hasBegun}>
                 <summary class="small">${t("Further requirements")}</summary>
                 ${others.map(
@@ -100,7 +135,8 @@ export function Tasks({ exercise, check, checking }) {
               </details>
             </div>
           `
-        : !current && verdict}
+        : finalVerdict}
+      ${hintsAt(undefined)}
       ${problem &&
       !passed &&
       html`
@@ -110,7 +146,7 @@ export function Tasks({ exercise, check, checking }) {
         <//>
       `}
       ${hasFailed &&
-      check.result.notes.map(
+      check.notes.map(
         (note) => html`
           <${Notice} tone="warn">
             <p class="small"><${Prose} text=${note} /></p>
@@ -157,7 +193,7 @@ export function NextTask({ exercise }) {
   `;
 }
 
-function Task({ task: { number, text, state: mark, problems }, current, hasBegun, children }) {
+function Task({ task: { number, text, state: mark, problems }, current, hasBegun, hints, children }) {
   const remark = {
     blocked: t("Depends on another task."),
     unchecked: t("This task has no check of its own."),
@@ -180,7 +216,7 @@ function Task({ task: { number, text, state: mark, problems }, current, hasBegun
           : html`
               <p><${Prose} text=${text} /></p>
             `}
-        ${children}
+        ${children}${mark !== "done" && hints}
         ${remark &&
         html`
           <p class="small muted">${remark}</p>

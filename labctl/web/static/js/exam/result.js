@@ -91,13 +91,32 @@ function GradedTask({ id, number, text, points, total, lost }) {
       <div class="stack grow">
         <div><${Badge} tone=${tone}>${t("{points} of {total} points", { points, total })}<//></div>
         <p class="small"><${Prose} text=${text} /></p>
-        ${lost.map(
-          (loss) => html`
-            <${Loss} key=${loss.check} ...${loss} />
-          `,
-        )}
+        ${lost
+          .filter((loss) => !loss.skipped)
+          .map(
+            (loss) => html`
+              <${Loss} key=${loss.check} ...${loss} />
+            `,
+          )}
+        <${Unchecked} losses=${lost.filter((loss) => loss.skipped)} />
       </div>
     </li>
+  `;
+}
+
+function Unchecked({ losses }) {
+  if (!losses.length) return null;
+  const row = ({ points, expected }) => [
+    `-${points}`,
+    html`
+      <${Prose} text=${expected} />
+    `,
+  ];
+  return html`
+    <div class="finding stack" data-unchecked=${losses.length}>
+      <p class="small muted">${t("Not checked, because an earlier check failed:")}</p>
+      <${Facts} rows=${losses.map(row)} />
+    </div>
   `;
 }
 

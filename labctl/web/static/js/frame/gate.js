@@ -61,6 +61,14 @@ function Reason() {
 }
 
 export function VisitorBanner() {
+  if (state.student?.teacher)
+    return html`
+      <${Notice} icon="user" data-joined>
+        <p>
+          ${t("You are in the lab of {id} {name}, who sees what you do in its terminals.", state.student)}
+        </p>
+      <//>
+    `;
   if (!state.visitors) return null;
   return html`
     <${Notice} tone="warn" role="alert" data-visitors>

@@ -19,6 +19,10 @@ export const seconds = (value) => t("{seconds} s", { seconds: value.toFixed(1) }
 
 export const timeOfDay = (epoch) => new Date(epoch * 1000).toLocaleTimeString("en-GB");
 
+/** time: in ISO 8601, or in milliseconds since the epoch. */
+export const dateAndTime = (time) =>
+  new Date(time).toLocaleString(language(), { dateStyle: "medium", timeStyle: "short" });
+
 export function bytes(size) {
   const power = Math.min(4, Math.floor(Math.log2(Math.max(size, 1)) / 10));
   return `${Number((size / 1024 ** power).toFixed(1))} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;

@@ -12,7 +12,7 @@ export const labDefaults = () => ({
   operations: new Map(),
   removed: false, // the lab has existed since the page was opened
   visitors: 0, // in a class, 1 while the teacher is in the lab
-  student: null, // in a class: {id, name}
+  student: null, // in a class: {id, name, teacher}; teacher: this tab is theirs
   uncovered: false, // the user has asked for the picture that the exercise conceals
   exampleOpen: false, // the worked example is in the side panel's place
   heldStart: null, // a start whose example the user is reading; it stays when the lab is ready

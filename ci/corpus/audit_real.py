@@ -1,214 +1,135 @@
 #!/usr/bin/env python3
-"""Compares the audit's predictions with clusters that run real agents (docs/development/measuring.md).
+"""Compares the audit with drills of changed designs that run real agents (docs/development/measuring.md).
 
-    ci/corpus/audit_real.py DIRECTORY [--sample NAME] [--record DESIGN]… [--predict-again]
+    ci/corpus/audit_real.py record DIRECTORY --seed N [--changes 30 | --unchanged]
+    ci/corpus/audit_real.py score DIRECTORY
 
---record needs root. It injects those of the design's failures that DIRECTORY has no record of. Each is
-predicted first, from the configuration alone. Without --record, the predictions are compared with what
-happened. Exits with 1 if a prediction is wrong.
+`record` needs root and Chromium. It drills those changes that DIRECTORY has no record of.
+`score` audits the recorded CIBs with this checkout. It exits with 1 after a false "survives" or a green view.
 """
 
 from __future__ import annotations
 
 import argparse
-import csv
 import sys
 import tempfile
 import time
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from pathlib import Path
-from xml.etree import ElementTree as ET
-
-from pydantic import BaseModel
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-from ci.corpus.audit_cases import StubInstance, differences, observe
-from ci.corpus.audit_replay import SECONDS, ReplayedCluster
-from labctl import Context, Lab
+from ci.corpus.audit_changes import DESIGNS, Change, draw_changes, unchanged
+from ci.corpus.audit_trial import SNAPSHOT, Trial, TrialRecord, Views, prepared_lab
+from labctl import Context, LabError
 from labctl.api.audit import audit_saved
-from labctl.api.audits.audit_result import AuditFailure, ServicePrediction
-from labctl.base.errors import TimedOut
-from labctl.base.wait import wait_until
-from labctl.pacemaker.corosync_conf import COROSYNC_CONF
+from labctl.api.audits.audit_result import Audit
 
-SCRIPTS = Path(__file__).with_name("audit_agents")
-QUIET_SECONDS = 6.0  # longer than the monitors' intervals, in which agents change their scores
-CONFIGURE = "cibadmin --query >/root/design.xml; configure; mv /root/design.xml /root/plain.xml"
-STOP = """crm_attribute --name=stop-all-resources --update=true
-crm_resource --cleanup --operation=stop
-crm_resource --wait --timeout=60"""
-REPLACE = ("cibadmin", "--replace", "--scope", "configuration", "--xml-pipe")
-
-
-class AgentCase(BaseModel):
-    """A row of cases.tsv. In one sample, a design has one number of nodes.
-
-    failure: KIND-NODE[-RESOURCE[-CAUSE]]; node1 has the primary.  settings: commands that vary the design.
-    """
-
-    number: int
-    sample: str
-    design: str
-    nodes: int
-    failure: str
-    settings: str
-
-    @property
-    def name(self) -> str:
-        return f"{self.number:02}-{self.design}-{self.failure}"
-
-
-def read_cases() -> list[AgentCase]:
-    rows = csv.DictReader((SCRIPTS / "cases.tsv").read_text().splitlines(), delimiter="\t")
-    return [AgentCase.model_validate(row) for row in rows]
-
-
-class FailureRecord(BaseModel):
-    """cib: without a status.  final_cib: to explain a difference."""
-
-    cib: str
-    corosync_conf: str
-    failure: AuditFailure
-    predicted: list[ServicePrediction]
-    began: float
-    before: list[StubInstance]
-    after: list[StubInstance]
-    unfenced: dict[str, list[StubInstance]]
-    final_cib: str
+FALSE_SURVIVES = "false survives, after a change of the CIB"
+UNSEEN_CAUSE = "survives, but a change of a file breaks it"
+GREEN_VIEW = "a green view while the service is down"
+ERROR = "an error for a design that passes its drill"
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
-    parser.add_argument("directory", type=Path)
-    cases = read_cases()
-    parser.add_argument("--sample", choices=sorted({case.sample for case in cases}), default="third")
-    parser.add_argument("--record", action="append", choices=sorted({case.design for case in cases}))
-    parser.add_argument("--predict-again", action="store_true", help="with the audit of this checkout")
-    parser.add_argument("--lab", default="corpus-agents")
+    commands = parser.add_subparsers(dest="command", required=True)
+    recording, scoring = commands.add_parser("record"), commands.add_parser("score")
+    for command in (recording, scoring):
+        command.add_argument("directory", type=Path)
+    recording.add_argument("--seed", type=int, default=1)
+    recording.add_argument("--changes", type=int, default=30)
+    recording.add_argument("--unchanged", action="store_true", help="the sound designs, as a control")
+    recording.add_argument("--lab", default="corpus-agents")
     arguments = parser.parse_args()
-    cases = [case for case in cases if case.sample == arguments.sample]
-    paths = {case.name: arguments.directory / f"{case.name}.json" for case in cases}
-    for design in arguments.record or ():
-        arguments.directory.mkdir(exist_ok=True)
-        if missing := [case for case in cases if case.design == design and not paths[case.name].exists()]:
-            for case, result in zip(missing, record(missing, arguments.lab), strict=True):
-                paths[case.name].write_text(result.model_dump_json())
-    if arguments.record:
-        return 0
-    verdicts = Counter[str]()
-    for path in filter(Path.exists, paths.values()):
-        result = FailureRecord.model_validate_json(path.read_text())
-        if arguments.predict_again:
-            result.predicted = predict(result.cib, result.corosync_conf, result.failure)
-        found = compare(result)
-        print(f"{path.stem}: {'differs' if found else 'right'}", *map(": ".join, found), sep="\n    ")
-        verdicts.update({kind for kind, _ in found} or ["right"])
-    print("\n".join(f"{count:5} {name}" for name, count in verdicts.items()))
-    return int(not verdicts or not verdicts.keys() <= {"right", "uncertain"})
+    if arguments.command == "score":
+        return score(arguments.directory)
+    changes = unchanged() if arguments.unchanged else draw_changes(arguments.seed, arguments.changes)
+    return record(changes, arguments.directory, arguments.lab)
 
 
-def record(cases: Sequence[AgentCase], name: str) -> Iterator[FailureRecord]:
-    """The cases share a design and a lab. Each failure hits a service that has just been set up."""
-    design = cases[0].design
-    script = (SCRIPTS / "common.sh").read_text() + (SCRIPTS / f"{design}.sh").read_text()
-    with Lab.up(
-        name,
-        nodes=cases[0].nodes,
-        family="debian",
-        overrides=[SCRIPTS / "lab.yaml", *SCRIPTS.glob(f"{design}.yaml")],
-        storage="auto" if design == "apache" else "none",
-        snapshot=False,
-    ) as lab:
-        for node in lab.nodes:  # without pcsd, a fenced node returns sooner
-            node.run("sh", "-ec", script + "systemctl disable --now pcsd pcsd-ruby; prepare")
-        first = lab.node("node1")
-        empty = first.run("cibadmin", "--query", "--scope", "configuration").stdout
-        first.run("sh", "-ec", script + CONFIGURE)
-        cluster = ReplayedCluster(lab, [node.name for node in lab.nodes], script + "instances")
-        for index, case in enumerate(cases):
+def record(changes: Sequence[Change], directory: Path, name: str) -> int:
+    """A trial that cannot be set up leaves no record, and makes the exit code 1."""
+    directory.mkdir(parents=True, exist_ok=True)
+    missing = (change for change in changes if not (directory / f"{change.name}.json").exists())
+    code = 0
+    with prepared_lab(name) as lab:
+        for index, change in enumerate(missing):
+            print(time.strftime("%T"), change.name, flush=True)
             if index:
-                _remove_service(lab, cluster, script, empty)
-            first.run("sh", "-ec", f"{script}cp /root/plain.xml /root/design.xml; {case.settings}")
-            yield _inject(lab, cluster, script, case)
+                lab.restore_snapshot(SNAPSHOT, save=False)
+            try:
+                (directory / f"{change.name}.json").write_text(Trial(lab, change).run().model_dump_json())
+            except LabError as error:
+                print(f"    not recorded: {error.text}", flush=True)
+                code = 1
+    return code
 
 
-def _remove_service(lab: Lab, cluster: ReplayedCluster, script: str, empty: str) -> None:
-    """Much faster than restoring a snapshot. empty: the configuration without it."""
-    running = cluster.running()
-    for name in running:
-        lab.node(name).run("rm", "-f", "/usr/local/sbin/ip")
-    lab.node(running[0]).run("sh", "-ec", STOP)
-    lab.node(running[0]).run(*REPLACE, stdin=empty)
-    cluster.restore()
-    for node in lab.nodes:
-        node.run("sh", "-ec", script + "rm -rf /usr/local/sbin/ip $SEEN; repair")
+def score(directory: Path) -> int:
+    counts = Counter(dict.fromkeys((FALSE_SURVIVES, UNSEEN_CAUSE, GREEN_VIEW, ERROR), 0))
+    for path in sorted(directory.glob("*.json")):
+        trial = TrialRecord.model_validate_json(path.read_text())
+        audit = audit_of(trial)
+        outcome, reason = truth(trial)
+        found = list(disagreements(trial, audit))
+        counts.update(["trials", f"trials: {outcome}", *{kind for kind, _ in found}])
+        counts["moments with the service down"] += len(trial.views)
+        print(trial.change.name, trial.change.command, *trial.change.nodes)
+        print(f"    {trial.change.drill}: {outcome}", reason)
+        print("    audit:", ", ".join(f"{service.id} {service.verdict}" for service in audit.verdicts))
+        for kind, facts in found:
+            print(f"    ! {kind}: {facts}")
+    print("\n".join(f"{count:5} {name}" for name, count in counts.items()))
+    return int(not counts["trials"] or bool(counts[FALSE_SURVIVES] or counts[GREEN_VIEW]))
 
 
-def _inject(lab: Lab, cluster: ReplayedCluster, script: str, case: AgentCase) -> FailureRecord:
-    kind, node, *rest = case.failure.split("-")
-    resource, *cause = rest or [""]
-    first = lab.node("node1")
-    failure = AuditFailure.model_validate({"kind": kind, "target": resource or node, "nodes": [node]})
-    cib, conf = ET.fromstring(first.read_bytes("/root/design.xml")), first.read_bytes(COROSYNC_CONF)  # noqa: S314
-    next(cib.iter("status")).clear()
-    first.run(*REPLACE, stdin=ET.tostring(cib[0]).decode())
-    predicted = predict(ET.tostring(cib).decode(), conf.decode(), failure)
-    for service in predicted:
-        print(time.strftime("%T"), case.name, f"→ {service.id} {service.message}", flush=True)
-    try:
-        wait_until(
-            "the service",
-            lambda: first.run("sh", "-c", script + "is_ready", check=False).ok,
-            timeout=SECONDS / 2,
-            every=1,
-        )
-    except TimedOut as error:
-        error.add_note(first.run("sh", "-c", "crm_mon -1rA; journalctl -n 30 -p warning").stdout)
-        raise
-    before = cluster.settle(AuditFailure(kind="monitor", target="", nodes=[]), 0)
-    if resource:
-        began = time.time()
-        lab.node(node).run("sh", "-ec", script + "_".join(["fail", resource, kind, *cause]))
-    else:
-        began = cluster.inject(failure)
-    after = cluster.settle(failure, began, QUIET_SECONDS)
-    return FailureRecord(
-        cib=ET.tostring(cib).decode(),
-        corosync_conf=conf.decode(),
-        failure=failure,
-        predicted=predicted,
-        began=began,
-        before=before,
-        after=after,
-        unfenced=cluster.unfenced(failure, before),
-        final_cib=lab.node(after[-1].node if after else "node2").run("cibadmin", "--query").stdout,
+def audit_of(trial: TrialRecord) -> Audit:
+    with tempfile.TemporaryDirectory() as directory:
+        cib, conf = Path(directory, "cib.xml"), Path(directory, "corosync.conf")
+        cib.write_text(trial.cib)
+        conf.write_text(trial.corosync_conf)
+        return audit_saved(Context(), cib, corosync_conf=conf, family="debian", proofs=False)
+
+
+def truth(trial: TrialRecord) -> tuple[str, str]:
+    """The outcome and its reason. It is "refused" if the service works, but the drill did not start."""
+    if trial.drill is None:
+        return "fails" if trial.views else "refused", trial.refusal
+    failed = [check for check in trial.drill["checks"] if check["status"] == "failed"]
+    return "fails" if failed else "passes", "; ".join(
+        f"{check['id']}: {check['message']}" for check in failed
     )
 
 
-def predict(cib: str, corosync_conf: str, failure: AuditFailure) -> list[ServicePrediction]:
-    with tempfile.TemporaryDirectory() as directory:
-        file, conf = Path(directory, "cib.xml"), Path(directory, "corosync.conf")
-        # Records use the short names of the lab's nodes.
-        file.write_text(cib.replace(".example.com", ""))
-        conf.write_text(corosync_conf.replace(".example.com", ""))
-        audit = audit_saved(
-            Context(), file, corosync_conf=conf, family="debian", kinds=[failure.kind], proofs=False
-        )
-    return next((scenario.services for scenario in audit.scenarios if scenario.failures == [failure]), [])
+def disagreements(trial: TrialRecord, audit: Audit) -> Iterator[tuple[str, str]]:
+    """The kind and description of each. "Survives" counts if the audit says so of the whole service."""
+    outcome, reason = truth(trial)
+    verdicts = {service.id: service.verdict for service in audit.verdicts}
+    survives = all(verdicts.get(name) == "survives" for name in DESIGNS[trial.change.design].top_level)
+    if outcome == "fails" and survives:
+        yield UNSEEN_CAUSE if trial.change.kind == "file" else FALSE_SURVIVES, reason
+    if outcome == "passes":
+        yield from ((ERROR, finding.message) for finding in audit.findings if finding.fails)
+    for views in trial.views:
+        if green := green_views(views):
+            yield GREEN_VIEW, f"{', '.join(green)} {views.moment}"
 
 
-def compare(result: FailureRecord) -> list[tuple[str, str]]:
-    """The kind and description of each difference between the prediction and the record."""
-    if not result.predicted:
-        return [("not predicted", str(result.failure))]
-    root = ET.fromstring(result.cib)  # noqa: S314
-    found = {
-        service.id: observe(root, service.id, result.after, result.began, result.unfenced)
-        for service in result.predicted
+def green_views(views: Views) -> list[str]:
+    """A view is green if it reports nothing that is wrong now. An incident that is over does not count."""
+
+    def has_diagnosis(document: dict[str, list[dict[str, str]]]) -> bool:
+        return any(problem["urgency"] != "past" for problem in document.get("diagnosis", ()))
+
+    is_green = {
+        "status": not (has_diagnosis(views.status) or views.status["problems"]),
+        "validate": all(check["status"] != "failed" for check in views.validation["checks"]),
+        "why": not (has_diagnosis(views.why) or views.why["stopped"]),
+        "the page": views.headline["tone"] == "good",
     }
-    return list(differences(result.predicted, found))
+    return [view for view, green in is_green.items() if green]
 
 
 if __name__ == "__main__":

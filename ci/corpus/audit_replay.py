@@ -133,10 +133,8 @@ def replay(seed: int, number: int, scenarios: int, family: str, name: str) -> It
 
 
 class ReplayedCluster:
-    """instances: a script that prints the name, role and starting time of each working instance."""
-
-    def __init__(self, lab: Lab, members: list[str], instances: str = STUBS) -> None:
-        self._lab, self._members, self._report = lab, members, REPORT + instances
+    def __init__(self, lab: Lab, members: list[str]) -> None:
+        self._lab, self._members = lab, members
 
     def inject(self, failure: AuditFailure) -> float:
         """Returns the time of the failure."""
@@ -151,7 +149,7 @@ class ReplayedCluster:
             return began
         return active(self._lab.paths)[0].since
 
-    def settle(self, failure: AuditFailure, began: float, quiet: float = QUIET_SECONDS) -> list[StubInstance]:
+    def settle(self, failure: AuditFailure, began: float) -> list[StubInstance]:
         """The instances that work when each side has noticed the failure and is idle."""
         last: list[NodeReport] | None = None
         since = began
@@ -166,7 +164,7 @@ class ReplayedCluster:
                 is_noticed = time.time() > began + MONITOR_SECONDS + 2
             if reports != last or not is_noticed or (states and states - {"S_NOT_DC"} != {"S_IDLE"}):
                 last, since = reports, time.time()
-            return time.time() - since > quiet
+            return time.time() - since > QUIET_SECONDS
 
         wait_until("the cluster to settle", is_settled, timeout=SECONDS, every=0.7)
         return [instance for report in last or () for instance in report.instances]
@@ -218,7 +216,7 @@ class ReplayedCluster:
     def _reports(self) -> list[NodeReport]:
         def report(node: str) -> NodeReport:
             try:
-                output = self._lab.node(node).run("sh", "-c", self._report).stdout
+                output = self._lab.node(node).run("sh", "-c", REPORT + STUBS).stdout
                 controller, members, *lines = output.splitlines()
                 rows = map(str.split, lines)
                 stubs = tuple(StubInstance(name, node, role, float(at)) for name, role, at in rows)

@@ -1,2 +1,0 @@
-x-lab:
-  packages: [resource-agents-paf]

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import shlex
 import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
@@ -172,7 +171,7 @@ def _require_working_client(testbed: Testbed) -> None:
             raise ActionFailed(message, details=failure, code="drill.write_failed")
         if settings.probe:
             message = Text("The service is running, but the command of --probe does not succeed.")
-            fix = Text("check its address and port: {command}", command=shlex.join(settings.probe))
+            fix = Text("check the address and the port in that command")
             raise ActionFailed(message, details=failure, fix=fix, code="drill.no_response")
         message = Text("The service is running but does not respond.")
         fix = f"labctl status{lab_flag(testbed.outcome.lab)}"

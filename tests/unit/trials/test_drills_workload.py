@@ -187,10 +187,10 @@ def test_a_silent_service_is_awaited_while_the_cluster_is_busy_or_the_limit_allo
 
 @pytest.mark.usefixtures("prepared")
 def test_a_probe_that_never_succeeds_is_named(members, paths):
-    settings = DrillSettings(leader=shell("echo db1"), probe=("false", "10.0.0.99"))
+    settings = DrillSettings(leader=shell("echo db1"), probe=("false",))
     with pytest.raises(ActionFailed) as caught, testbed.prepared(members, paths, BUBBLE, print, settings):
         pass
-    assert (caught.value.code, "10.0.0.99" in caught.value.fix) == ("drill.no_response", True)
+    assert (caught.value.code, "--probe" in caught.value.message) == ("drill.no_response", True)
 
 
 def test_a_prompt_reply_spares_the_question_whether_the_cluster_is_idle(prepared, monkeypatch):

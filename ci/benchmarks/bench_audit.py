@@ -24,7 +24,7 @@ from labctl.pacemaker.cib.building import child, option_set
 from labctl.pacemaker.cib.elements import parse_xml
 from labctl.pacemaker.cibfile import ASSUMED_SCHEMA
 
-SIZES = {"small": (4, 50), "large": (16, 500)}  # nodes and resources
+SIZES = {"tiny": (4, 15), "small": (4, 50), "medium": (4, 150), "large": (16, 500)}  # nodes and resources
 STATUS_GOAL, OWN_SHARE_GOAL = 20.0, 0.3
 PROOF_GOAL = 2.0
 # Variants of the small cluster. Each weakness has a cluster-wide fix; a node's name stands for its standby.

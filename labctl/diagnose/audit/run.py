@@ -6,11 +6,13 @@ import math
 import os
 from collections.abc import Collection, Sequence
 from concurrent.futures import as_completed
+from dataclasses import replace
 from functools import cached_property
 
 from labctl.base.text import Measured, ProgressCallback, Text
 from labctl.base.threads import ThreadPool
 from labctl.diagnose.audit.designs import ServiceDesigns, service_designs
+from labctl.diagnose.audit.excerpts import ClusterExcerpts
 from labctl.diagnose.audit.failovers import failover_placements, failures_after_failover
 from labctl.diagnose.audit.influence import AgentInfluence
 from labctl.diagnose.audit.outcome import ScenarioJudge
@@ -44,8 +46,9 @@ class AuditRun:
         self.scheduler = scheduler
         self.verdicts: dict[Failures, ScenarioVerdict] = {}
         self.influence = AgentInfluence(baseline)  # where the real agents may differ from the simulation
-        # Each state in which a scenario can begin has one. _placements adds the states after failovers.
+        # Each state in which a scenario can begin has one. Excerpts and failovers add theirs.
         self._influence_by_state = {baseline: self.influence}
+        self._excerpts = ClusterExcerpts(baseline, scheduler)
         self._original = original
         self._original_verdicts: dict[str, ScenarioVerdict] = {}
         if original:
@@ -83,6 +86,14 @@ class AuditRun:
         return placements
 
     @cached_property
+    def _unaffected(self) -> dict[str, ServiceVerdict]:
+        """The verdict on each service if a failure does not concern it."""
+        return {
+            service.id: ServiceVerdict(service.id, "unaffected", self.baseline.nodes_of_service(service))
+            for service in self.baseline.services
+        }
+
+    @cached_property
     def batch_size(self) -> int:
         """The most scenarios for one command."""
         fitting_cibs = BATCH_BYTES // len(self.baseline.cib.text())
@@ -96,7 +107,8 @@ class AuditRun:
         say: receives the progress.
         """
         singles = [failures for failures in scenarios if len(failures) == 1]
-        self._examine_in_parallel([failures for failures in singles if not failures[0].failover_node], say)
+        plain = [failures for failures in singles if not failures[0].failover_node]
+        self._examine_plain_failures(plain, say)
         self._examine_in_parallel([failures for failures in singles if failures[0].failover_node], say)
         self._examine_in_parallel([failures for failures in scenarios if len(failures) == 2], say)
 
@@ -125,6 +137,16 @@ class AuditRun:
             if verdict.outcome == "down" and verdict.service not in self._original.designs
         }
 
+    def _examine_plain_failures(self, scenarios: Sequence[Failures], say: ProgressCallback) -> None:
+        """Examine single failures from the first placement, in a large cluster with less work for each."""
+        failures = [failure for (failure,) in scenarios]
+        for excerpt in self._excerpts.prepare(failures, self.batch_size):
+            self._influence_by_state[excerpt] = AgentInfluence(excerpt)
+        stand_ins = self._excerpts.stand_ins(failures)
+        self._examine_in_parallel([(failure,) for failure in failures if failure not in stand_ins], say)
+        for failure, stand_in in stand_ins.items():
+            self.verdicts[failure,] = replace(self.verdicts[stand_in,], failures=(failure,))
+
     def _examine_in_parallel(self, scenarios: Sequence[Failures], say: ProgressCallback) -> None:
         """Divide the scenarios into batches, and examine those in several threads."""
         # Each batch already runs the scheduler on all CPUs, so fewer threads than CPUs are enough.
@@ -151,9 +173,7 @@ class AuditRun:
             if self._can_show_nothing_new(failures):
                 self.verdicts[failures] = ScenarioVerdict(failures, services=())
             else:
-                failover_node = failures[0].failover_node
-                initial_state = self._placements[failover_node] if failover_node else self.baseline
-                plays.append(PlayedScenario(initial_state, failures))
+                plays.append(PlayedScenario(self._initial_state(failures), failures))
         self.scheduler.drive([played.play() for played in plays])
         for played in plays:
             self.verdicts[played.failures] = ScenarioVerdict(
@@ -164,6 +184,12 @@ class AuditRun:
                 frozenset(played.fenced),
             )
         return len(batch)
+
+    def _initial_state(self, failures: Failures) -> Baseline:
+        first = failures[0]
+        if first.failover_node:
+            return self._placements[first.failover_node]
+        return self._excerpts.state_for(first) if len(failures) == 1 else self.baseline
 
     def _can_show_nothing_new(self, failures: Failures) -> bool:
         """Tell whether a scenario can be skipped, because simpler ones already harm every service.
@@ -226,7 +252,13 @@ class AuditRun:
         lost_nodes = played.powered_off | played.fenced
         skipped = lost_nodes | already_harmed
         services = [service for service in self.baseline.services if service.id not in skipped]
-        verdicts = [judge.verdict(service, down_before_fix.get(service.id)) for service in services]
+        simulated = {service.id for service in played.baseline.services}  # an excerpt lacks some
+        verdicts = [
+            judge.verdict(service, down_before_fix.get(service.id))
+            if service.id in simulated
+            else self._unaffected[service.id]
+            for service in services
+        ]
         if len(played.failures) == 1:
             return tuple(verdicts)
         already_uncertain = self._services_hit_by_either(played.failures, ["uncertain"])

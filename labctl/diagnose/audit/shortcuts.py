@@ -10,15 +10,12 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from itertools import zip_longest
 
+from labctl.diagnose.audit.islands import ends_in_fencing, is_local, islands_of
 from labctl.diagnose.audit.run import AuditRun
 from labctl.diagnose.audit.simulation.baseline import Baseline
 from labctl.diagnose.audit.simulation.failures import Failures, InjectedFailure
 from labctl.diagnose.audit.simulation.scenario import PlayedScenario
 from labctl.diagnose.audit.verdicts import SURVIVED, ScenarioVerdict, ServiceVerdict
-from labctl.pacemaker.cib.elements import INFINITY
-
-LOCAL_RESPONSES = ("restart", "stop", "block", "ignore")  # the values of on-fail that leave the node alone
-INFLUENCE_XPATHS = ".//rsc_colocation[@influence]", ".//nvpair[@name='critical']"
 
 
 class OutcomePlan:
@@ -32,16 +29,16 @@ class OutcomePlan:
         not affect each other. Every other scenario needs a simulation of its own.
         """
         self._scenarios = scenarios
-        self._islands = _islands(baseline)
+        self._islands = islands_of(baseline)
         self._by_fenced_node: dict[str, list[Failures]] = {}
         self._alone: list[Failures] = []
         by_island: dict[frozenset[str], list[InjectedFailure]] = {}
         for failures in scenarios:
             failure = failures[0]
             is_single = len(failures) == 1
-            if is_single and _ends_in_fencing(baseline, failure):
+            if is_single and ends_in_fencing(baseline, failure):
                 self._by_fenced_node.setdefault(failure.nodes[0], []).append(failures)
-            elif is_single and failure.target in self._islands and _is_local(baseline, failure):
+            elif is_single and failure.target in self._islands and is_local(baseline, failure):
                 by_island.setdefault(self._islands[failure.target], []).append(failure)
             else:
                 self._alone.append(failures)
@@ -132,87 +129,3 @@ def _one_of_each(failures_by_island: Iterable[Sequence[InjectedFailure]]) -> lis
     """Combine the first failure of every island into one scenario, then the second ones, and so on."""
     rows = zip_longest(*failures_by_island)
     return [tuple(failure for failure in row if failure is not None) for row in rows]
-
-
-def _islands(baseline: Baseline) -> dict[str, frozenset[str]]:
-    """Return the island of each primitive that has one.
-
-    An island is a set of linked primitives whose outcomes do not depend on any other resource. Other
-    resources do change the nodes' load, but that only decides between nodes with equal scores (Pacemaker
-    Explained, "Utilization and Placement Strategy").
-    """
-    # There are no islands if the load can decide more. It can with a placement strategy, and with the options
-    # `influence` and `critical`, which let a resource be placed without regard to those that must follow it.
-    uses_influence_options = any(baseline.cluster.cib.find(path) is not None for path in INFLUENCE_XPATHS)
-    if baseline.has_placement_strategy or uses_influence_options:
-        return {}
-    islands: dict[str, frozenset[str]] = {}
-    visited: set[str] = set()
-    for service in baseline.services:
-        if service.parts[0] in visited:
-            continue
-        linked = frozenset(baseline.linked([service.id]))
-        visited |= linked
-        if all(_is_self_contained(baseline, name) for name in linked):
-            for name in linked:
-                islands[name] = linked
-    return islands
-
-
-def _is_self_contained(baseline: Baseline, name: str) -> bool:
-    """Tell whether a primitive is so simple that only its constraints and group connect it with others."""
-    behavior = baseline.agents.behaviors.get(name)
-    if behavior is None:  # not a configured primitive
-        return False
-    if behavior.attributes:  # it sets node attributes, which the rules of any resource may read
-        return False
-    if baseline.is_in_clone(name) or baseline.is_in_bundle(name):
-        return False
-    if name in baseline.fencer.devices or baseline.cluster.is_connection(name):
-        return False
-    # With optional or several colocations, its outcome may depend on the nodes that the others get.
-    return _follows_at_most_one(baseline, baseline.cluster.outermost(name))
-
-
-def _follows_at_most_one(baseline: Baseline, top: str) -> bool:
-    """Tell whether all colocations of a top-level resource are mandatory, and with the same resource."""
-    followed = set()
-    for member in baseline.cluster.primitives_in(top):
-        for step in baseline.links.primaries(member):
-            is_colocation = step.link.kind == "with"
-            if not is_colocation:
-                continue
-            if not step.link.is_needed:
-                return False
-            followed.add(step.primary)
-    return len(followed) <= 1
-
-
-def _is_local(baseline: Baseline, failure: InjectedFailure) -> bool:
-    """Tell whether a failure is that of an operation, and only affects the resource and its dependents."""
-    if not failure.is_operation:
-        return False
-    if failure.kind == "start" and baseline.simulation.start_tries(failure.target) >= INFINITY:
-        # No number of failed starts bans the resource from its node. Whether it moves then depends on the
-        # nodes' load, and so on unrelated resources.
-        return False
-    response = failure.on_fail(baseline, failure.kind)
-    if response == "fence":  # without fencing, Pacemaker only stops or blocks the resource
-        return not baseline.fencer.setup.enabled
-    return response in LOCAL_RESPONSES
-
-
-def _ends_in_fencing(baseline: Baseline, failure: InjectedFailure) -> bool:
-    """Tell whether a failure is a stop that gets its node fenced.
-
-    Fencing erases the failure, so all such stops on one node have the same outcome.
-    """
-    if failure.kind != "stop" or not baseline.fencer.setup.enabled:
-        return False
-    node = failure.nodes[0]
-    if node not in baseline.members or failure.on_fail(baseline, "stop") != "fence":
-        return False
-    special_options = ("requires", "is-managed", "maintenance")  # each can change the response to the failure
-    if any(baseline.cluster.meta(failure.target, option) for option in special_options):
-        return False
-    return bool(baseline.fencer.attempt(node, baseline.members).succeeds)

@@ -49,6 +49,20 @@ class SimulatedCib:
         other._records = node_records(other._status)
         return other
 
+    def without(self, ids: Collection[str]) -> SimulatedCib:
+        """A copy without the top-level resources, the constraints and the histories that have these ids."""
+        configuration = ET.Element("configuration")
+        for section in self._configuration:
+            is_filtered = section.tag in ("resources", "constraints")
+            kept = [part for part in section if not (is_filtered and part.get("id") in ids)]
+            ET.SubElement(configuration, section.tag).extend(kept)
+        cib = ET.Element("cib", self.attributes)
+        cib.extend([configuration, self._status])
+        smaller = SimulatedCib(cib)
+        for histories in smaller._status.iter("lrm_resources"):
+            histories[:] = [history for history in histories if history.get("id") not in ids]
+        return smaller
+
     def text(self) -> str:
         """The XML, on one line."""
         start = _line(ET.Element("cib", self.attributes)).removesuffix("/>")
@@ -204,17 +218,15 @@ class SimulatedCib:
 
     def _existing(self, node: str, name: str) -> ET.Element | None:
         """Old versions of Pacemaker record an anonymous instance with its number."""
+        primitive = primitive_of(name)
+        numbered = f"{primitive}:"
         histories = [
             history
             for history in self._histories(node)
-            if primitive_of(history.get("id", "")) == primitive_of(name)
+            if (recorded := history.get("id", "")) == primitive or recorded.startswith(numbered)
         ]
         same = [history for history in histories if history.get("id") == name]
-        active = [
-            history
-            for history in histories
-            if name == primitive_of(name) and _may_run(ResourceRecord(history))
-        ]
+        active = [history for history in histories if name == primitive and _may_run(ResourceRecord(history))]
         return next(iter([*active, *same]), None)
 
     def _history(self, node: str, primitive: ET.Element) -> ET.Element:

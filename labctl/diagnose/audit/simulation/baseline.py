@@ -83,6 +83,7 @@ class Baseline:
         self.cluster = cluster
         self.input_notes = list(saved.notes)
         self.has_status = has_status
+        self.is_excerpt = False  # branch() has left out some services
         self._lacks_node_attributes = lacks_node_attributes
         self.has_conf = bool(corosync_conf)
         self.had_pending_actions = has_status and bool(saved.inquiry.changes)
@@ -110,13 +111,17 @@ class Baseline:
         if not self.has_status:  # assume the attributes and tickets that a running cluster would have
             self.agents.preset_bundles(self.cib)  # the node attributes that agents in bundles would set
             self._grant_tickets()
-        yield from self._come_to_rest()
+        yield from self.come_to_rest()
         self.cib = self._without_probes()
 
-    def branch(self) -> Baseline:
-        """Copy a prepared baseline, so that a failover can be simulated without changing the original."""
+    def branch(self, without: Collection[str] = ()) -> Baseline:
+        """Copy a prepared baseline, so that a failover can be simulated without changing the original.
+
+        without: the ids of resources and constraints to leave out. Such a copy must come_to_rest() first.
+        """
         duplicate = copy.copy(self)
-        duplicate.cib = self.cib.copy()
+        duplicate.cib = self.cib.without(without) if without else self.cib.copy()
+        duplicate.is_excerpt = bool(without)
         # With is_baseline=False, stops and demotions update the agents' attributes, as in a real failover.
         duplicate.simulation = replace(
             self.new_side(duplicate.cib), dead=set(self.simulation.dead), is_baseline=False
@@ -137,10 +142,10 @@ class Baseline:
         yield from settle(self.simulation)
         for other in other_nodes:
             self.cib.set_attribute(other, "standby", standby_before[other])
-        yield from self._come_to_rest()
+        yield from self.come_to_rest()
         self._drop_needless_probes()
 
-    def _come_to_rest(self) -> Steps[None]:
+    def come_to_rest(self) -> Steps[None]:
         """Carry out the scheduler's actions, and adopt the resulting state. Raises ActionFailed."""
         yield from settle(self.simulation)
         transition = self.simulation.last_transition

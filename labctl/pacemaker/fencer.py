@@ -140,6 +140,16 @@ class FencerModel:
             options.get(f"pcmk_{action}_timeout"), seconds(properties.get("stonith-timeout"), 60.0)
         )
 
+    def delay_within_timeout(self, device: str) -> float:
+        """The longest delay for which Pacemaker before 2.1.6 does not extend a device's timeout.
+
+        It adds only pcmk_delay_max (get_device_timeout() in fenced_remote.c).
+        """
+        options = self.devices[device].options
+        longest = max((_delay(options, target)[1] for target in self.targets[device]), default=0.0)
+        priority_delay = seconds(self._properties.get("priority-fencing-delay"))
+        return longest - seconds(options.get("pcmk_delay_max")) + priority_delay
+
     def _level(
         self, devices: Sequence[str], target: str, members: Collection[str], broken: Collection[str]
     ) -> FenceAttempt:

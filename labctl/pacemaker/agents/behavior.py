@@ -72,6 +72,7 @@ class AgentBehavior:
     can_be_cloned: bool = True
     fatal_configuration: bool = False
     needs_promotion: bool = False
+    has_one_primary: bool = False
     needs_fencing: bool = False
     switchover_needs_address: bool = False
     most_nodes: int | None = None

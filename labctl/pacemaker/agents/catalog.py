@@ -111,6 +111,7 @@ class AgentCatalog:
             can_be_cloned=facts.can_be_cloned,
             fatal_configuration=facts.fatal_configuration,
             needs_promotion=facts.needs_promotion,
+            has_one_primary=facts.has_one_primary,
             needs_fencing=facts.needs_fencing,
             switchover_needs_address=facts.switchover_needs_address,
             most_nodes=facts.most_nodes,

@@ -150,7 +150,7 @@ _PROPERTIES = _section(
 _META_ATTRIBUTES = _section(
     "meta",
     modelled={
-        # By the scheduler. unmodelled.py has the exceptions for allow-migrate and ordered.
+        # By the scheduler. unmodelled.py has the exceptions for allow-migrate, globally-unique and ordered.
         "allow-migrate": (BOOLEAN, ""),
         "allow-unhealthy-nodes": (BOOLEAN, "false"),
         "container": (TEXT, ""),

@@ -9,6 +9,7 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.spelling import closest
 from labctl.pacemaker.cib.configuration import (
+    CLONES,
     META,
     PARAMETERS,
     PROPERTIES,
@@ -24,6 +25,8 @@ from labctl.pacemaker.options.table import PacemakerOption, Section, find_option
 
 # The agents of resource-agents and Pacemaker that implement migrate_to. The simulation lets it succeed.
 MIGRATING_AGENTS = ("Dummy", "ManageVE", "VirtualDomain", "Xen", "attribute", "awseip", "awsvip", "remote")
+# The agents that tell the instances of a globally unique clone apart, by their number or their name.
+UNIQUE_AGENTS = ("Dummy", "IPaddr2", "Stateful", "anything", "docker", "podman", "ping")
 # With these values of on-fail, the cluster does not recover from the failure.
 NO_RECOVERY = ("block", "stop", "ignore")
 
@@ -86,12 +89,23 @@ def _of_meta_attributes(cib: CibConfiguration, resource: ET.Element) -> Iterator
     # What a group or clone inherits is checked in its primitives, which may override it.
     yield from _outside_the_table("meta", [pair for pair in pairs if is_primitive or pair[0] == name], name)
     for owner, pair in _in_effect(pairs):
-        cannot_migrate = is_primitive and agent.type not in MIGRATING_AGENTS
-        fails_to_migrate = cannot_migrate and pair.name == "allow-migrate" and is_true(pair.value)
-        # A group also inherits this from its clone, and then starts its members in any order.
-        is_unordered_group = resource.tag == "group" and pair.name == "ordered" and not is_true(pair.value)
-        if fails_to_migrate or is_unordered_group:
+        if not _suits_resource(cib, resource, pair):
             yield UnmodelledSetting("meta", pair.name, pair.value, "not-modelled", owner, name)
+
+
+def _suits_resource(cib: CibConfiguration, resource: ET.Element, pair: CibPair) -> bool:
+    """Tell whether a meta-attribute, which the scheduler applies, also works for this kind of resource."""
+    if resource.tag == "group":  # it also inherits `ordered` from its clone, and then starts in any order
+        return pair.name != "ordered" or is_true(pair.value)
+    if resource.tag != "primitive":
+        return True
+    agent = cib.agent(resource)
+    if pair.name == "allow-migrate" and is_true(pair.value):
+        return agent.type in MIGRATING_AGENTS
+    if pair.name == "globally-unique" and is_true(pair.value):  # Pacemaker ignores it for other standards
+        is_cloned = cib.lineage(resource)[-1].tag in CLONES
+        return not is_cloned or agent.standard != "ocf" or agent.type in UNIQUE_AGENTS
+    return True
 
 
 def _of_operations(cib: CibConfiguration, primitive: ET.Element) -> Iterator[UnmodelledSetting]:

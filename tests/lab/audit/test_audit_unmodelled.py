@@ -108,6 +108,32 @@ def test_the_usual_tuning_leaves_the_verdict_clear(audit):
     assert services(audit(FlawedCluster(devices=[device], properties=properties)), "survives") == ALL
 
 
+@pytest.mark.parametrize(
+    ("parameters", "priority_delay", "verdict"),
+    [
+        ({"pcmk_delay_base": "n2:90s"}, "0", "uncertain"),
+        ({"pcmk_delay_base": "30s"}, "30s", "uncertain"),
+        ({"pcmk_delay_max": "90s"}, "30s", "survives"),
+    ],
+)
+def test_a_fixed_delay_must_be_shorter_than_the_timeout(audit, parameters, priority_delay, verdict):
+    properties = {"priority_fencing_delay": priority_delay}
+    assert (
+        services(audit(FlawedCluster(devices=[power_switch(**parameters)], properties=properties)), verdict)
+        == ALL
+    )
+
+
+@pytest.mark.parametrize(("count", "verdict"), [(1, "survives"), (2, "uncertain")])
+def test_a_replicated_database_has_one_primary(audit, count, verdict):
+    cache = clone(
+        "cache", resource("r", "ocf:heartbeat:redis"), promotable="true", notify="true", master_max=count
+    )
+    promoted_monitor = element("op", name="monitor", interval="5s", role="Promoted")
+    cache.find(".//operations").append(promoted_monitor)
+    assert "cache" in services(audit(FlawedCluster(more=[cache])), verdict)
+
+
 def test_a_service_without_a_monitor_does_not_survive(audit):
     result = audit(FlawedCluster(more=[primitive("mail", monitor(enabled="false"))]))
     assert (services(result, "uncertain"), services(result, "survives")) == ({"mail"}, ALL)

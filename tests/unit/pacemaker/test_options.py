@@ -115,6 +115,12 @@ def test_a_group_inherits_ordered_from_its_clone():
     assert found(both) == {("ordered=false", "all", "both")}
 
 
+def test_only_some_agents_can_be_unique_clones():
+    agents = {"vip": "ocf:heartbeat:IPaddr2", "web": "ocf:heartbeat:apache"}
+    clones = [clone(f"{name}s", resource(name, agents[name]), globally_unique="true") for name in agents]
+    assert found(*clones) == {("globally-unique=true", "webs", "web")}
+
+
 def test_only_some_agents_can_migrate():
     resources = resource("vm", "ocf:heartbeat:VirtualDomain"), resource("vip", "ocf:heartbeat:IPaddr2")
     defaults = [options(META, {"allow_migrate": "true"})]

@@ -24,6 +24,7 @@ def _agent_requirement(run: AuditRun) -> Iterator[RuleBreach]:
     for name in baseline.agents.behaviors:
         yield from _missing_clone_options(baseline, name)
         yield from _wrong_kind_of_resource(baseline, name)
+        yield from _several_primaries(baseline, name)
         yield from _missing_fencing(baseline, name)
         yield from _short_timeouts(baseline, name)
 
@@ -94,6 +95,12 @@ def _wrong_kind_of_resource(baseline: Baseline, name: str) -> Iterator[RuleBreac
         )
         fix = Text("Run it on one node, or use storage that is made for sharing.")
         yield cannot_work(baseline, name, RuleBreach(name, text, fix))
+
+
+def _several_primaries(baseline: Baseline, name: str) -> Iterator[RuleBreach]:
+    """Report a clone that may promote several instances of an agent that replicates from one primary."""
+    if baseline.agents.behaviors[name].has_one_primary and (baseline.cluster.promoted_max(name) or 0) > 1:
+        yield may_not_work(name, _missing_option(baseline, name, "promoted-max", "1"))
 
 
 def _missing_fencing(baseline: Baseline, name: str) -> Iterator[RuleBreach]:

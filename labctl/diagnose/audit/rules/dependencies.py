@@ -260,8 +260,9 @@ def _missing_constraint_breach(
     if cluster.outermost(user) == cluster.outermost(provider):
         return RuleBreach(user, text, Text("Put {other} earlier in the group.", other=provider))
     would_form_loop = _depends_on(baseline, cluster.outermost(provider), cluster.outermost(user))
-    # A new colocation is not safe: with it, a failure of the user would also move the provider.
-    is_safe = is_provider_certain and not lacks_colocation and not would_form_loop
+    # With a new colocation, a failure of the user would also move the provider, unless that is a plain clone.
+    could_move_provider = lacks_colocation and (is_promotable or not baseline.is_in_clone(provider))
+    is_safe = is_provider_certain and not could_move_provider and not would_form_loop
     advice = Joined(" ", [_advice_for(change, is_promotable=is_promotable) for change in missing])
     return RuleBreach(user, text, advice, missing if is_safe else ())
 

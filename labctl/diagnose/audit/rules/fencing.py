@@ -114,6 +114,11 @@ def _excessive_delays(baseline: Baseline) -> Iterator[RuleBreach]:
             severity="error" if unfenceable_nodes and fencer.setup.enabled else "warning",
             defect=Defect("fence-device", name, is_certain=True, nodes=unfenceable_nodes),
         )
+    for name in fencer.devices:
+        if name not in too_slow and fencer.delay_within_timeout(name) >= fencer.timeout(name):
+            text = Text("Before Pacemaker 2.1.6, the delays of {subjects} use up its timeout.", subjects=name)
+            fix = Text("Shorten the delays, or increase stonith-timeout.")
+            yield unreliable_device(baseline, name, RuleBreach(name, text, fix))
 
 
 @RULES.rule("fencing.no_unfencing", cite_pacemaker_explained("Unfencing"))

@@ -1,6 +1,7 @@
 agent: SAPHana
 providers: [heartbeat, suse]
 source: SAPHanaSR, the scoring tables in ra/
+has_one_primary: true
 needs_promotion: true
 defaults: {PREFER_SITE_TAKEOVER: true}
 promotion: {started: 100, promoted: 150, failed: 90}

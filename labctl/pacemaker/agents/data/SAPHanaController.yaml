@@ -1,6 +1,7 @@
 agent: SAPHanaController
 providers: [heartbeat, suse]
 source: SAPHanaSR, the scoring tables in ra/
+has_one_primary: true
 needs_promotion: true
 most_nodes: 2  # scale-up; with scale-out, a site has several nodes with different roles
 timeouts: {start: 3600, stop: 600}

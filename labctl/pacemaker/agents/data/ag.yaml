@@ -1,6 +1,7 @@
 agent: ag
 providers: [mssql]
 source: Microsoft's mssql-server-ha, ag/ag and ag-helper
+has_one_primary: true
 needs_promotion: true
 promotion:
   started: 10  # of a replica with synchronous commit

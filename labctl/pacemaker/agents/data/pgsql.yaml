@@ -1,6 +1,7 @@
 agent: pgsql
 providers: [heartbeat]
 source: resource-agents, heartbeat/pgsql
+has_one_primary: true
 timeouts: {start: 120, stop: 120}
 variants:
   - when: {rep_mode: sync}

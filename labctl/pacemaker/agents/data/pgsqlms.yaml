@@ -1,6 +1,7 @@
 agent: pgsqlms
 providers: [heartbeat]
 source: PostgreSQL Automatic Failover (PAF) 2.3, pgsqlms
+has_one_primary: true
 needs_promotion: true
 switchover_needs_address: true  # _check_switchover: the standby must have received the shutdown checkpoint
 promotion:

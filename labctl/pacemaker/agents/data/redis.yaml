@@ -1,6 +1,7 @@
 agent: redis
 providers: [heartbeat]
 source: resource-agents, heartbeat/redis.in
+has_one_primary: true
 promotion:
   # The agent sets the score once after a start: 1, or 1000 on the last primary, plus the number of clients.
   started: 2

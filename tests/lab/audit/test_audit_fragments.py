@@ -26,6 +26,9 @@ Location Constraints:
 Cluster Properties:
  have-watchdog: false
 """
+LISTED_WEB = """Resource: web (class=ocf provider=heartbeat type=Dummy)
+ Operations: monitor interval=10s (web-monitor)
+"""
 
 
 @pytest.fixture
@@ -43,7 +46,7 @@ def audit(image, tmp_path):
         (WEB, "audit.no_nodes"),
         (DEVICE + WEB, "audit.no_nodes"),
         (SETUP + WEB, "audit.no_fencing"),
-        (SETUP + "Resource: web (class=ocf provider=heartbeat type=Dummy)", "audit.no_fencing"),
+        (SETUP + LISTED_WEB, "audit.no_fencing"),
         ("primitive web Dummy op monitor interval=10s", "audit.no_nodes"),
     ],
 )

@@ -259,7 +259,11 @@ def overview(lab: LabHandle) -> Overview:
         diagnosis=diagnosis,
         reasons=[Reason(message=warning, hint="")] if warning else [],
         incidents=ranked_incidents(
-            [incident for cluster_review in reviews for incident in cluster_review.incidents]
+            [
+                _deferring_to(diagnosis, incident)
+                for cluster_review in reviews
+                for incident in cluster_review.incidents
+            ]
         ),
         other_faults=[fault for cluster_review in reviews for fault in cluster_review.faults],
         left_out=[line for cluster_review in reviews for line in cluster_review.left_out],
@@ -275,6 +279,15 @@ def overview(lab: LabHandle) -> Overview:
             for resource in stopped_resources_in(roster.view)
         ],
     )
+
+
+def _deferring_to(diagnosis: Sequence[RankedProblem], incident: Incident) -> Incident:
+    """Drop an incident's commands if one of its resources is still down, and so has a current next step.
+
+    They follow from the state at that time. A cleanup, for example, would come before the repair.
+    """
+    with_hint = {name for problem in present(diagnosis) if problem.hint for name in problem.resources}
+    return incident if with_hint.isdisjoint(incident.resources) else incident.model_copy(update={"hints": []})
 
 
 def _not_judged(

@@ -55,7 +55,10 @@ def last_errors(
         repeats_by_shape.setdefault(re.sub(r"\d+", "0", error.message), []).append(error)
     # Of equally telling errors, the earliest is likely to have caused the others.
     best_first = sorted(repeats_by_shape.values(), key=lambda repeats: _vagueness(repeats[0].message))
-    quotations = [_quotation(repeats, mask) for repeats in best_first[:MAX_ERRORS]]
+    # A daemon may both log an error and print it, with another prefix.
+    best, *others = best_first
+    others = [repeats for repeats in others if not _overlap(repeats[0].message, best[0].message)]
+    quotations = [_quotation(repeats, mask) for repeats in [best, *others][:MAX_ERRORS]]
     text = Text(
         "{subject} on {node} reported: {words}", subject=unit, node=machine, words=Joined("; ", quotations)
     )
@@ -130,6 +133,10 @@ def _last_series(errors: Sequence[UnitMessage]) -> Sequence[UnitMessage]:
 def _vagueness(message: str) -> tuple[bool, bool]:
     """Return a sort key: first the errors that say why, and last those that only report an exit."""
     return bool(EXIT.search(message)), not names_cause(message)
+
+
+def _overlap(first: str, second: str) -> bool:
+    return first.endswith(second) or second.endswith(first)
 
 
 def _quotation(repeats: Sequence[UnitMessage], mask: PasswordMask) -> str:

@@ -97,8 +97,8 @@ STATES = {
         "app",
     ),
     "fencing-fails": BrokenCluster(
-        [],
-        "[ $(journalctl -t pacemaker-controld | grep -c 'was not terminated') -ge 3 ]",
-        faults=(("bmc-gone", "node3"), ("freeze", "node3")),
+        [on("node1", "crm_resource --resource fence-node3 --set-parameter password --parameter-value wrong")],
+        status_has("Failed Fencing"),
+        faults=(("freeze", "node3"),),
     ),
 }

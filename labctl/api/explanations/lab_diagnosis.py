@@ -39,8 +39,8 @@ def diagnosis_of(lab: LabSpec, examined: Examined, faults: Sequence[FaultInfo]) 
     untold = [result for result in examined.failures if result.cause is None]
     problems = []
     for problem in _problems_in_picture(lab, examined, faults):
-        root = next((root for root in _roots_of(problem, examined.failures) if root in untold), None)
-        if root:
+        root = _root_of(problem, examined.failures)
+        if root and root in untold:
             untold.remove(root)
             cause = "" if problem.code in SETTINGS else _with_node(root)
             problem = problem.model_copy(update={"cause": cause, "hint": root.hint})  # noqa: PLW2901
@@ -68,8 +68,8 @@ def _problems_in_picture(
     return problems_in(clusters, machines, intent.load(lab_paths(lab.name)), faults)
 
 
-def _roots_of(problem: RankedProblem, failures: Sequence[CheckResult]) -> list[CheckResult]:
-    """Return the root causes of the checks that have failed with a problem, the most telling first."""
+def _root_of(problem: RankedProblem, failures: Sequence[CheckResult]) -> CheckResult | None:
+    """Return the root cause of the most telling check that has failed with a problem, if any has."""
     of_nodes = [
         result
         for check in OF_MEMBERSHIP
@@ -84,7 +84,7 @@ def _roots_of(problem: RankedProblem, failures: Sequence[CheckResult]) -> list[C
     ]
     # A node's loss does not explain why its fencing fails.
     related = [*of_kind, *of_nodes] if problem.code == "unfenced" else [*of_nodes, *of_kind]
-    return [result.cause or result for result in related]
+    return next((result.cause or result for result in related), None)
 
 
 def _problem_of_check(result: CheckResult) -> RankedProblem:

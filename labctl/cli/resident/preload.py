@@ -23,7 +23,8 @@ MODULES = (
     "labctl.cli.lab_commands.why", "labctl.cli.course_commands.check", "labctl.cli.lab_commands.wait",
     "labctl.api.status", "labctl.api.why", "labctl.api.waits", "labctl.api.course.session",
     "labctl.lab.engine", "labctl.nodes.storage.userspace", "labctl.diagnose.why.unplaced",
-    "labctl.diagnose.failure_causes", "labctl.diagnose.mount_causes", "podman", "tenacity", "rich.console",
+    "labctl.diagnose.failure_causes", "labctl.diagnose.mount_causes", "labctl.diagnose.incidents.review",
+    "labctl.diagnose.incidents.live", "labctl.cli.output.why_output", "podman", "tenacity", "rich.console",
     "rich.table",
 )  # fmt: skip
 # pydantic builds the schemas of these on first use.

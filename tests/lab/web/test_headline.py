@@ -109,3 +109,33 @@ def test_the_most_serious_cluster_is_named(headlines):
     )
     [said] = headlines([lab.document()])
     assert (said["code"], said["text"].partition(":")[0]) == ("idle", "siteB")
+
+
+def test_two_promoted_instances_are_an_alarm(headlines):
+    last = headlines(states_of("two-promoted", "cut"))[-1]
+    assert (last["code"], last["tone"]) == ("twice", "bad")
+    assert "db (promoted)" in last["text"]
+
+
+def test_a_node_that_returns_without_fencing_runs_nothing_twice(headlines):
+    said = codes(headlines(states_of("unfenced-return")))
+    assert (said[-1], "twice" in said) == ("healthy", False)
+
+
+def test_an_old_failure_is_named_with_its_cure(headlines):
+    last = headlines(states_of("old-failure", "fail"))[-1]
+    assert (last["code"], last["tone"]) == ("recovered", "info")
+    assert "pcs resource cleanup" in last["text"]
+    assert codes(headlines(states_of("old-failure", "cleanup")))[-1] == "healthy"
+
+
+@pytest.mark.parametrize("name", sorted(path.stem for path in recordings.DIRECTORY.iterdir()))
+def test_no_headline_is_green_while_a_service_is_down(headlines, name):
+    states = states_of(name)
+    for state, said in zip(states, headlines(states), strict=True):
+        if said["tone"] == "good":
+            resources = [
+                item for item in state["clusters"][0]["sides"][0]["resources"] if not item["fence_device"]
+            ]
+            wanted = {item["id"] for item in resources if not item["disabled"]}
+            assert wanted <= {item["id"] for item in resources if item["role"] in ("Started", "Promoted")}

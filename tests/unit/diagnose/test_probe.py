@@ -254,3 +254,12 @@ def test_groups_are_told_from_clones_also_inside_one() -> None:
     resources = '<group id="site"/><clone id="locking-clone"><group id="locking:0"/></clone>'
     view = parse_crm_mon(f"<x><summary/><resources>{resources}</resources></x>")
     assert view.groups == {"site", "locking"}
+
+
+def test_the_cib_beside_a_status_tells_how_many_instances_may_be_promoted() -> None:
+    document = recorded.document("healthy", "node1")
+    del document["commands"]["cib"]
+    document["commands"]["crm_mon"]["cib"] = """<configuration><resources><clone id="db-clone">
+        <meta_attributes id="m"><nvpair id="p" name="promotable" value="true"/></meta_attributes>
+        <primitive id="db"/></clone></resources></configuration>"""
+    assert [(clone.members, clone.most_promoted) for clone in parse_node(document).clones] == [(("db",), 1)]

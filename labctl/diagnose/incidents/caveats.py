@@ -50,7 +50,7 @@ def unaccounted(logs: MergedLogs, left_out: Sequence[Evidence]) -> NotJudged | N
             "Not judged: no fault was found, but these files were not read in full: {names}.",
             names=_cut_files(logs),
         )
-        fix = Text("Pass the logs of a shorter period to `labctl why --report`.")
+        fix = Text("Pass the logs of a shorter period to `labctl why --report FILE`.")
         return NotJudged(code=LEFT_OUT, message=message, fix=fix)
     return None
 

@@ -33,6 +33,11 @@ MODELS = (
     "labctl.api.common.result:ForwardedPort", "labctl.api.explanations.why_result:Explanation",
     "labctl.course.files.exercise:Exercise", "labctl.course.records.progress:CourseProgress",
     "labctl.course.records.student:StudentRecord", "labctl.api.course.results:Grade",
+    "labctl.course.records.standing:Standing", "labctl.course.records.record:ExerciseRecord",
+    *(
+        f"labctl.course.records.attempts:{name}"
+        for name in ("ExerciseAttempt", "ClockReading", "TimedFailure", "RecordedGrading", "RecordedPass")
+    ),
     "labctl.labfile.family:FamilyFile", "labctl.labfile.family:Family",
     *(
         f"labctl.api.watching.cluster_picture:{name}"

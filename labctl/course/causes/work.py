@@ -22,7 +22,6 @@ from labctl.course.checks.fact_checks import ExerciseFacts
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.exercise import Exercise
 from labctl.guest import scripts
-from labctl.guest.scripts import student_work
 from labctl.nodes.probe_client import MonitorRunner
 from labctl.pacemaker.cib.configuration import read_configuration
 from labctl.pacemaker.cib.schema import CommandRunner
@@ -186,6 +185,7 @@ def first_change(env: ExerciseEnv) -> str:
 
     The result is student_work.ONLY_TYPED if no node has any other sign of work.
     """
+    from labctl.guest.scripts import student_work  # a grading does not need it
 
     def change_on(name: str) -> str:
         change = _run_node_script(env.node(name), {"first_change": True}).get(

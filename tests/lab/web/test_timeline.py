@@ -26,19 +26,22 @@ def server(tmp_path_factory):
         yield client
 
 
-def show(tab, server, step):
-    """Open the page as it was at the end of a recorded step, and return the uppermost incident."""
-
+def open_timeline(tab, server, now, *, events=(), failovers=()):
     def feed(socket):
         if "/events" in socket.url:
-            socket.send(json.dumps({"type": "hello", "now": recorded_lab(step).now, "server": "recorded"}))
+            socket.send(json.dumps({"type": "hello", "now": now, "server": "recorded"}))
             socket.send(states.message(STATE))
             socket.send(
-                encoded({"type": "timeline", "events": [], "failovers": recorded_failovers(step)}, "en")
+                encoded({"type": "timeline", "events": list(events), "failovers": list(failovers)}, "en")
             )
 
     tab.page.route_web_socket(re.compile(""), feed)
     tab.open(server.url)
+
+
+def show(tab, server, step):
+    """Open the page as it was at the end of a recorded step, and return the uppermost incident."""
+    open_timeline(tab, server, recorded_lab(step).now, failovers=recorded_failovers(step))
     tab.see(bar="outage")
     return tab.see(failover=True)
 
@@ -81,3 +84,11 @@ def test_the_move_back_leaves_the_failover_in_its_place(server, tab):
 def test_a_new_failure_replaces_the_last_one(server, tab):
     expect(show(tab, server, "failed-monitor")).to_have_attribute("data-outcome", "restart")
     expect(tab.page.locator("[data-failover]:visible")).to_have_count(1)
+
+
+def test_a_restore_is_in_view_without_scrolling(server, tab):
+    restore = {"at": states.NOW, "kind": "restored", "message": "restored to before"}
+    starts = [{"at": states.NOW + number, "kind": "started", "message": "started"} for number in range(20)]
+    open_timeline(tab, server, states.NOW, events=[restore, *starts])
+    expect(tab.see(restored=True)).to_contain_text("before")
+    expect(tab.see(restored=True)).to_be_in_viewport(ratio=1)

@@ -45,6 +45,7 @@ const drawn = (failover) => html`
 
 export function Timeline() {
   const { events = [], failovers = [] } = state.timeline ?? {};
+  const restore = events.find(({ kind }) => kind === "restored"); // it is at the far end of the events
   const current = currentOf(failovers);
   const earlier = failovers.filter((failover) => !current.includes(failover)).reverse();
   return html`
@@ -64,6 +65,14 @@ export function Timeline() {
         `,
       )}
       ${current.map(drawn)}
+      ${current.length === 0 &&
+      restore &&
+      html`
+        <p class="small" data-restored>
+          <time class="muted">${timeOfDay(restore.at)}</time>
+          ${" "}${restore.message}
+        </p>
+      `}
       ${current.length === 0 &&
       html`
         <${Notice}>

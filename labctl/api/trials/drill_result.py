@@ -68,6 +68,9 @@ class DrillFault(Result):
     promotions: list[Promotion]
     gap: float = Field(description="Duration of the longest service outage.")
     recovered: float | None = Field(description="The end of that outage.")
+    still_down: bool = Field(
+        default=False, description="That outage had not ended, so it is longer than `gap`."
+    )
     whole: float | None = Field(description="All nodes and resources were back.")
     lost: list[int] = Field(description="Acknowledged writes that were missing after this fault.")
     twice: list[ResourceOverlap]
@@ -106,6 +109,7 @@ class DrillFault(Result):
             promotions=_with_rounded_seconds(measured.promotions),
             gap=round(measured.gap, 1),  # one decimal, as in labctl's other reports of an outage
             recovered=_rounded(measured.recovered),
+            still_down=measured.still_down,
             whole=_rounded(measured.healthy_after),
             lost=list(measured.lost),
             twice=_with_rounded_seconds(measured.overlaps),

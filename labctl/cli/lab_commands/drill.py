@@ -263,12 +263,13 @@ def _row(fault: DrillFault, codes: Sequence[str]) -> list[str]:
     node = next((promotion.node for promotion in fault.promotions if promotion.seconds == fault.promoted), "")
     promoted = f"{_seconds(fault.promoted)} {node}".strip()
     takeover = f"{_seconds(fault.takeover)} {','.join(fault.served_by or ())}" if fault.takeover else ""
+    outage = f"> {_seconds(fault.gap)}" if fault.still_down else _seconds(fault.gap)
     cells = {
         "noticed": _seconds(fault.noticed),
         "fencing": fenced,
         "promoted": promoted,
         "takeover": takeover,
-        "gap": Text("ran twice") if fault.twice or fault.overpromoted else _seconds(fault.gap),
+        "gap": Text("ran twice") if fault.twice or fault.overpromoted else outage,
         "whole": _seconds(fault.whole),
     }
     for figure, affecting in fault.warnings.items():

@@ -154,16 +154,24 @@ class DrillRun:
         end = time.time()
         measured = actions.observer.measure(measured)
         outage = ledger.from_fault(testbed.outage(measured, end), began)
-        has_ended = outage.seconds >= ledger.OUTAGE_SECONDS and outage.end < end
+        is_outage = outage.seconds >= ledger.OUTAGE_SECONDS
+        has_ended = is_outage and outage.end < end
         if has_ended and actions.service:
             fault_history.append(self.paths, MeasuredOutage(resource_of(actions.service), *outage))
-        return replace(measured, gap=outage.seconds, recovered=outage.end - began if has_ended else None)
+        return replace(
+            measured,
+            gap=outage.seconds,
+            recovered=outage.end - began if has_ended else None,
+            still_down=is_outage and not has_ended and measured.is_broken,  # else the last sample is late
+        )
 
 
 def _summary(measured: Round) -> Text:
     values = {"number": measured.step.number, "test": measured.step.test, "gap": measured.gap}
     if measured.twice:
         return Text("fault {number} ({test}): {names} ran twice", names=", ".join(measured.twice), **values)
+    if measured.still_down:
+        return Text("fault {number} ({test}): the service is still down after {gap:.1f} s", **values)
     if measured.takeover_failed:
         return Text("fault {number} ({test}): outage of {gap:.1f} s; the takeover failed", **values)
     if measured.healthy_after is None:

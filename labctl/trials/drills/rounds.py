@@ -29,6 +29,7 @@ class Round:
     healed: the fault ended.
     gap: the duration of the longest outage.
     recovered: the end of that outage.
+    still_down: that outage had not ended with the round.
     healthy_after: all nodes and resources were back.
     missing, stopped: the nodes, and the keys of the resources, that did not come back.
     causes: why they did not, as clauses.
@@ -54,6 +55,7 @@ class Round:
     promotions: tuple[Promotion, ...] = ()
     gap: float = 0.0
     recovered: float | None = None
+    still_down: bool = False
     healthy_after: float | None = None
     missing: tuple[str, ...] = ()
     switched_on: tuple[str, ...] = ()

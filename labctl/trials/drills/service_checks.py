@@ -94,6 +94,8 @@ def check_outage(outcome: DrillOutcome, limit: float) -> CheckResult:
         return skipped(
             "drill.outage", None, Text("without a takeover, the outage lasts as long as the fault")
         )
+    if not problems and any(result.still_down for result in outcome.rounds):
+        return skipped("drill.outage", None, Text("the outage has not ended"))
     longest = max(result.gap for result in outcome.rounds)
     good = Text(
         "the longest outage, {gap:.1f} s, is within the limit of {limit:g} s", gap=longest, limit=limit

@@ -113,7 +113,8 @@ def test_a_service_that_cannot_fail_over_fails_its_drill_and_stays_down(lab, sho
     others = [node for node in lab.nodes if node.name != shop.first]
     for node in others:
         node.run("tee", f"{shop.dropins}/broken.conf", stdin="Nonsense\n")
-    drill_from_the_page(shop)
+    [fault] = drill_from_the_page(shop)["faults"]
+    assert (fault["still_down"], fault["recovered"]) == (True, None)
     tab.see(verdict="bad")
     expect(tab.see(view="drill")).to_contain_text(re.compile(r"start.*\bweb\b|\bweb\b.*start"))
     assert "Failed Resource Actions" in others[0].run("pcs", "status").stdout

@@ -16,6 +16,7 @@ from labctl.trials.drills.history import ClientRequest, RequestLog, WriteCheck
 from labctl.trials.drills.outcome import DrillOutcome
 from labctl.trials.drills.plan import DrillStep
 from labctl.trials.drills.rounds import Round
+from labctl.trials.drills.service_checks import check_outage
 from labctl.trials.drills.takeover import Takeover
 from labctl.trials.drills.verdict import verdict
 
@@ -101,6 +102,13 @@ def page_of(outcome, language="en"):
     return drill_files.page(
         DrillResult.of_outcome(outcome, drill="failover", seed=None), Context(language=language)
     )
+
+
+def test_an_outage_without_an_end_is_a_lower_bound_and_within_no_limit():
+    outcome = replace(OUTCOME, rounds=(replace(FAULT, unresponsive=True, still_down=True),))
+    assert page_of(outcome).count("&gt; 2.4 s") == 2
+    assert "&gt; 2.4 s" not in page_of(OUTCOME)
+    assert [check_outage(case, 60).status for case in (OUTCOME, outcome)] == ["passed", "skipped"]
 
 
 def test_the_page_has_the_verdict_and_the_plot():

@@ -78,7 +78,9 @@ function Row({ fault, scale, width, y }) {
       <title>${description}</title>
       <text class="label" x=${MARGIN} y="14">${shortened(titleOf(fault), width - 140, 12)}</text>
       <text class="value" x=${width - MARGIN} y="14">
-        ${ranTwice([fault]).length ? t("ran twice") : `${t("outage")} ${seconds(fault.gap)}`}
+        ${ranTwice([fault]).length
+          ? t("ran twice")
+          : `${t("outage")} ${fault.still_down ? "> " : ""}${seconds(fault.gap)}`}
       </text>
       <line class="track" x1=${scale.x(0)} x2=${scale.x(fault.whole ?? outageEnd(fault))} y1="30" y2="30" />
       <rect class="outage" x=${start} y="22" width=${scale.x(outageEnd(fault)) - start} height="16" rx="3" />

@@ -188,6 +188,12 @@ function Outcome({ operation }) {
   `;
 }
 
+function outageOf(faults, { gap }) {
+  const unended = faults.find((fault) => fault.still_down);
+  if (unended) return t("The service was still down after {time}.", { time: seconds(unended.gap) });
+  return gap && t("Longest outage: {time}", { time: seconds(gap.max) });
+}
+
 function Verdict({ result: { failed, interrupted, figures, faults, seed, evidence } }) {
   const twice = ranTwice(faults);
   const [tone, text] = failed
@@ -201,7 +207,7 @@ function Verdict({ result: { failed, interrupted, figures, faults, seed, evidenc
       <p>
         ${twice.length > 0
           ? t("Started twice: {names}", { names: twice.join(", ") })
-          : figures.gap && t("Longest outage: {time}", { time: seconds(figures.gap.max) })}
+          : outageOf(faults, figures)}
       </p>
       ${seed !== null &&
       html`

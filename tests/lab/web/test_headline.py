@@ -3,36 +3,21 @@
 from __future__ import annotations
 
 from itertools import groupby
-from urllib.parse import urlsplit
 
 import pytest
 
 from labctl.api.watching.live_result import LiveState
 from labctl.api.watching.live_state import with_diagnosis
-from labctl.web.app import STATIC
 from tests.rig import page_states, recordings
-from tests.rig.page import chromium, new_tab
+from tests.rig.headlines import headline_function
 
 pytestmark = pytest.mark.needs("browser")
-
-HEADLINES = """async ([states, options]) => {
-  const { summaryOf } = await import("/js/picture/summary.js");
-  return states.map((state) => summaryOf(state, options));
-}"""
 
 
 @pytest.fixture(scope="module")
 def headlines():
-    """The page's files come from the disk, and it has no server."""
-
-    def serve(route):
-        path = urlsplit(route.request.url).path.lstrip("/")
-        route.fulfill(path=STATIC / path) if path else route.fulfill(body="", content_type="text/html")
-
-    with chromium() as browser, new_tab(browser) as tab:
-        tab.page.route("**/*", serve)
-        tab.page.goto("http://127.0.0.1/")
-        yield lambda states, **options: tab.page.evaluate(HEADLINES, [states, options])
+    with headline_function() as function:
+        yield function
 
 
 def states_of(name, *steps):

@@ -81,6 +81,7 @@ def _root_of(problem: RankedProblem, failures: Sequence[CheckResult]) -> CheckRe
         for check in KINDS[problem.code].checks
         for result in failures
         if result.id == check and (problem.cluster or "").startswith(result.cluster)
+        if check != "resources.failed" or problem.resources
     ]
     # A node's loss does not explain why its fencing fails.
     related = [*of_kind, *of_nodes] if problem.code == "unfenced" else [*of_nodes, *of_kind]

@@ -50,7 +50,7 @@ KINDS = {
     "unfenced": ProblemKind(
         "recovery-blocked",
         Text("The cluster has failed to fence {names}, so resources cannot move."),
-        ("bmc.answers", "fencing.devices", "resources.running", "nodes.online"),
+        ("bmc.answers", "fencing.devices", "resources.failed", "resources.running", "nodes.online"),
     ),
     "unclean": ProblemKind(
         "recovery-blocked", Text("The cluster must fence {names} before resources can move."), OF_FENCING
@@ -218,7 +218,10 @@ def _of_fencing(cluster: LiveCluster, side: Side) -> Iterator[RankedProblem]:
     yield from _about("fencing", nodes=[name for name in pending if name not in unfenced])
     if not any(resource.fence_device for resource in side.resources):
         yield from _about("unfenceable", nodes=unclean)
-    yield from _about("unfenced", nodes=unfenced)
+    if unfenced:
+        devices = {resource.id for resource in side.resources if resource.fence_device}
+        failed_devices = sorted(devices.intersection(failure.resource for failure in side.failures))
+        yield _problem("unfenced", listed(unfenced), nodes=unfenced, resources=failed_devices)
     yield from _about("unclean", nodes=unclean)
 
 

@@ -24,6 +24,7 @@ EXPECTED = {
     "recovery-waits": ("failed", "recovery of app waits .* warmup", "crm_resource --wait"),
     "failed-start-after-restore": ("failed", "start operation of stock", "journalctl -u stock"),
     "stale-node": ("inquorate", "node3: .* corosync is inactive", "systemctl start"),
+    "fencing-fails": ("unfenced", "fence-node3 does not have the BMC's password", "pcs stonith config"),
 }
 
 

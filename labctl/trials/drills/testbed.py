@@ -174,8 +174,8 @@ def _require_working_client(testbed: Testbed) -> None:
             fix = Text("check the address and the port in that command")
             raise ActionFailed(message, details=failure, fix=fix, code="drill.no_response")
         message = Text("The service is running but does not respond.")
-        fix = f"labctl status{lab_flag(testbed.outcome.lab)}"
-        raise ActionFailed(message, details=failure, fix=fix, code="drill.no_response")
+        command = f"labctl status{lab_flag(testbed.outcome.lab)}"
+        raise ActionFailed(message, details=failure, fix=command, code="drill.no_response")
     if settings.write and testbed.workload and testbed.read:
         history = testbed.workload.history()
         if lost := check_writes(

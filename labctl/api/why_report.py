@@ -83,6 +83,7 @@ def why_report(
         warnings=result.warnings,
         left_out=result.left_out,
         cluster_at_work=result.is_at_work,
+        scope=result.scope or None,
         not_judged=_not_judged(result, report.gaps),
         files=lines_read(result.logs),
         logs=node_logs(result.logs),

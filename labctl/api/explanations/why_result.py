@@ -180,6 +180,7 @@ class Overview(Result):
     cluster_at_work: bool = Field(
         default=False, description="Whether the files show operations, transitions, quorum or a status."
     )
+    scope: Message | None = optional(description="What was judged, if the files show only a part.")
     not_judged: NotJudged | None = optional(
         description="Only if the files show no fault, and do not rule one out."
     )

@@ -162,6 +162,8 @@ class OverviewText:
         )
         if is_clear and overview.files:
             yield self._no_incident(overview)  # this speaks only of the lines that were read
+            if overview.scope:
+                yield overview.scope
             if unexplained := change_lists(overview).get(UNEXPLAINED):
                 yield Text(
                     "The logs do not tell who or what has caused {count} of the stops and moves below.",
@@ -197,21 +199,19 @@ class OverviewText:
 
     def closing_sections(self, overview: Overview) -> list[TextSection]:
         """Make the sections after the incidents: other faults, other warnings, and the answer's limits."""
-        faults = overview.other_faults
+        faults = _listed_faults(overview)
         left_out = {(line.file, line.line) for line in overview.left_out}
         evidence = [
             fault.evidence for fault in faults if (fault.evidence.file, fault.evidence.line) not in left_out
         ]
         cited = left_out | {(line.file, line.line) for line in evidence}
         warnings = [self.quoted(line) for line in overview.warnings if (line.file, line.line) not in cited]
-        has_incident_with_fault = bool(incidents_with_faults(overview))
-        faults_label = Text("Other faults") if has_incident_with_fault else Text("Faults")
         sections = [
-            TextSection(faults_label, [self._fault_line(fault) for fault in faults]),
+            TextSection(_faults_label(overview), [self._fault_line(fault) for fault in faults]),
             TextSection(
                 Text("Advice"), list(dict.fromkeys(fault.advice for fault in faults if fault.advice))
             ),
-            TextSection(Text("Evidence"), list(map(self.quoted, evidence)), is_code=True),
+            TextSection(Text("Evidence"), list(dict.fromkeys(map(self.quoted, evidence))), is_code=True),
             TextSection(NOT_UNDERSTOOD, list(map(self.quoted, overview.left_out)), is_code=True),
             TextSection(OTHER_WARNINGS, warnings, is_code=True),
             TextSection(Text("Limits of this answer"), list(self._limits(overview))),
@@ -341,11 +341,29 @@ def stopped_line(overview: Overview) -> str:
     return Text("These run nowhere; name one to see why: {names}.", names=", ".join(names)) if names else ""
 
 
+def _listed_faults(overview: Overview) -> list[LoggedFault]:
+    """List the faults outside the incidents, except the lines that are quoted as not understood."""
+    left_out = {(line.file, line.line) for line in overview.left_out}
+    return [
+        fault
+        for fault in overview.other_faults
+        if fault.code not in UNKNOWN_ERRORS or (fault.evidence.file, fault.evidence.line) not in left_out
+    ]
+
+
+def _faults_label(overview: Overview) -> Text:
+    """Choose the heading of the faults outside the incidents, so that it agrees with the opening lines."""
+    if incidents_with_faults(overview):
+        return Text("Other faults")
+    is_any_known = any(fault.code not in UNKNOWN_ERRORS for fault in overview.other_faults)
+    return Text("Faults") if is_any_known or _main_fault(overview) else Text("Errors of unknown meaning")
+
+
 def _main_fault(overview: Overview) -> LoggedFault | None:
     """Find the most basic of a report's faults outside the incidents; None if it has none, and for a lab."""
-    if overview.lab:
+    if overview.lab or (overview.not_judged and _has_unread_input(overview)):
         return None
-    faults = overview.other_faults
+    faults = _listed_faults(overview)
     if overview.diagnosis:  # it has told the states of the status
         faults = [fault for fault in faults if fault.code != "status"]
     if overview.cluster_at_work:  # a working cluster also logs errors of unknown meaning, and requests

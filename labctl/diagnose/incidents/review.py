@@ -29,6 +29,7 @@ from labctl.diagnose.incidents.open_outages import add_doubts
 from labctl.diagnose.incidents.other_faults import fault_code, fault_ranks, other_faults
 from labctl.diagnose.incidents.reasons import ReasonFinder, StepReason
 from labctl.diagnose.incidents.result import Evidence, Incident, LoggedFault, impact, ranked_incidents
+from labctl.diagnose.incidents.scope import partial_scope
 from labctl.diagnose.incidents.symptoms import UNKNOWN_ERRORS
 from labctl.diagnose.incidents.unknown_errors import notable_errors, strongest_error
 from labctl.diagnose.incidents.warning_lines import warning_lines
@@ -64,7 +65,8 @@ class IncidentReview:
     left_out: the first lines that are neither explained nor known to be harmless.
     unaccounted: why there can be no all-clear, if lines are left out or a limit has cut some off.
     notes: what limits the answer.  names: if one was asked for, all that the files mention.
-    is_at_work: the logs show a working cluster.  is_understood: they do, or they have a fault.
+    is_at_work: the logs show a working cluster.  is_understood: they do, or have a fault or a scope.
+    scope: what was judged, if files without a fault show only a part of the cluster.
     """
 
     incidents: list[Incident]
@@ -78,6 +80,7 @@ class IncidentReview:
     names: list[str]
     is_at_work: bool
     is_understood: bool
+    scope: str
 
 
 def review(files: ClusterFiles, name: str = "") -> IncidentReview:
@@ -134,6 +137,8 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
     left_out = caveats.left_out_lines(logs, left_over, mask)
     selected = wanted_names if name else set()
     open_actions = formatter.loose_ends.other_actions(all_drafts)
+    is_quiet = not (all_drafts or all_faults or all_warnings)
+    scope = partial_scope(index) if is_quiet and not files.is_live else ""
     return IncidentReview(
         incidents=ranked_incidents(incidents),
         faults=list(map(formatter.fault, newest_faults, fault_ranks(newest_faults))),
@@ -149,7 +154,8 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
         ],
         names=_all_names(configuration, index) if name else [],
         is_at_work=_is_at_work(index),
-        is_understood=bool(all_drafts) or _has_known_fault(all_faults) or _is_at_work(index),
+        is_understood=bool(all_drafts or scope) or _has_known_fault(all_faults) or _is_at_work(index),
+        scope=scope,
     )
 
 

@@ -32,7 +32,7 @@ RESOURCE_SET = re.compile(
     r"(?P<id>[^\s:]+)(?: \[(?P<content>\S+)\])?"
 )
 PRIMITIVE = re.compile(
-    r"(?P<resource>[^\s:]+)(?::\d+)?\s*(?:\([\d.:a-f]+\)\s*)?\(\w+:[^)\s]+\):?\s+(?:ORPHANED )?"
+    r"(?P<resource>[^\s:]+)(?::\d+)?\s*(?:\([\d.:a-f]+\)\s*)?\(\w+:[^)\s]+\)(?::\s*|\s+)(?:ORPHANED )?"
     r"(?P<target>\(target-role:\w+\) )?(?P<state>\w+)"
     r"(?: (?:Master|Slave|Promoted|Unpromoted))?(?: (?P<node>[\w.-]+))?(?P<flags>.*)"
 )
@@ -69,6 +69,8 @@ class StateReader:
         self._previous_text = ""
         self._running: Counter[str] = Counter()  # the active instances of each primitive
         self._online_nodes: set[str] = set()
+        self._lists_nodes = False
+        self._first_primaries: dict[str, StatusItem] = {}  # by clone
         self._clone = ""  # the content of the latest clone, or the id of the latest bundle
         self._first_replicas: dict[str, StatusItem] = {}  # by clone
         self._accounted_for: set[str] = set()  # the clones that have a primary, may have one, or need none
@@ -91,6 +93,10 @@ class StateReader:
         for clone, item in self._first_replicas.items():
             if clone not in self._accounted_for:
                 self.events.append((item, StatusProblem("unpromoted", "", clone)))
+        if not self._lists_nodes:  # nothing then tells whether a primary should have replicas
+            primaries = self._first_primaries.items()
+            self.unknown += [(item, "") for clone, item in primaries if clone not in self._first_replicas]
+        self._lists_nodes, self._first_primaries = False, {}
         self._clone, self._first_replicas, self._accounted_for = "", {}, set()
         self._online_nodes, self._running = set(), Counter()
 
@@ -130,7 +136,7 @@ class StateReader:
 
     def _read_node(self, item: StatusItem, match: re.Match[str]) -> Iterator[LoggedEvent]:
         """Read the state of one node, such as `Node a: standby`."""
-        state = match["state"]
+        state, self._lists_nodes = match["state"], True
         if state in NODE_PROBLEMS:
             yield StatusProblem(NODE_PROBLEMS[state], match["node"])
         elif state == "online":
@@ -145,6 +151,7 @@ class StateReader:
         nodes = [name for name in match["nodes"].split() if not name.startswith("(")]  # without their ids
         if label in ("Online", "RemoteOnline"):
             self._online_nodes.update(nodes)
+            self._lists_nodes = True
             yield Logged()
         elif label in ("OFFLINE", "RemoteOFFLINE"):
             yield from (StatusProblem("offline", node) for node in nodes)
@@ -163,6 +170,9 @@ class StateReader:
         """Read the nodes on which a clone is stopped. crm_mon lists them after the active instances."""
         if RESOURCE_SET.match(self._previous_text):  # no instance is active
             yield StatusProblem("stopped", "", self._clone)
+        elif not self._lists_nodes:  # these nodes may be offline
+            self._first_primaries.pop(self._clone, None)  # this line says more than the primary's
+            self.unknown.append((item, ""))
         elif LONE_INSTANCE.match(self._previous_text) and self._online_nodes.intersection(nodes):
             # Only one instance runs, and the status does not say whether another has failed or is banned.
             self.unknown.append((item, ""))
@@ -196,15 +206,19 @@ class StateReader:
     def _is_stopped_everywhere(self, item: StatusItem, resource: str) -> bool:
         """Whether a stopped instance is its resource's first: a clone's active ones are listed before it.
 
-        If only one is active although several nodes are online, the item is kept as not understood.
+        The item is kept as not understood if only one is active although several nodes are online, or if the
+        status does not list the nodes.
         """
         follows_instance = re.match(rf"{re.escape(resource)}(?::\d+)?\s", self._previous_text)
-        if self._running[resource] == 1 and len(self._online_nodes) > 1:
+        running = self._running[resource]
+        if (running == 1 and len(self._online_nodes) > 1) or (running and not self._lists_nodes):
             self.unknown.append((item, ""))
-        return not follows_instance and not self._running[resource]
+        return not follows_instance and not running
 
     def _note_role(self, item: StatusItem, clone: str, role: str, *, is_intended: bool) -> None:
         """Remember the role of an active instance. is_intended: target-role keeps it from a promotion."""
+        if role in PRIMARY_ROLES:
+            self._first_primaries.setdefault(clone, item)
         if role in PRIMARY_ROLES or (role in REPLICA_ROLES and is_intended):
             self._accounted_for.add(clone)
         elif role in REPLICA_ROLES:

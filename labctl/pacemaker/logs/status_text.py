@@ -7,7 +7,7 @@ lib/pengine/pe_output.c, stonith__history_description() in lib/fencing/st_output
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from itertools import zip_longest
 from typing import NamedTuple
 
@@ -16,6 +16,7 @@ from labctl.pacemaker.logs.events import (
     Logged,
     LoggedEvent,
     OperationFailed,
+    StatusProblem,
     Symptom,
     UnfencingFailed,
 )
@@ -23,13 +24,14 @@ from labctl.pacemaker.logs.forms import OPERATION, operation_name
 from labctl.pacemaker.logs.lines import MAX_LINE_BYTES, LogLine, stated_time
 from labctl.pacemaker.logs.pasted import USUAL_WIDTHS
 from labctl.pacemaker.logs.status_lines import StatusItem, is_routine, unexplained
-from labctl.pacemaker.logs.status_states import StateReader
+from labctl.pacemaker.logs.status_states import HEADER, NODE, NODE_LIST, PRIMITIVE, StateReader
 
 # The prefixes of mail, `cat -n`, `grep -n` and pdsh, and the bullet, which Markdown may turn into a dash.
 LEAD = re.compile(
     r"[\s>]*(?:(?=[\d:]*:\d\d\b)|\d+\t|(?:[\w./-]+:)?\d+:|(?![A-Z][A-Za-z]*:)[\w.-]+:(?: |$))?"
     r"\s*(?P<bullet>[*•-] )?"
 )
+COMMENT_SIGN = re.compile(r"^[\s>]*#+")
 LAST_CHANGE = re.compile(r"(?<=\d{4})\s+Last change:.*")  # up to Pacemaker 1.1.15, it follows "Last updated"
 FAILURE = re.compile(
     r"\S+_\d+ (?:on(?: |$)|\(node=)|\S+ (?:\S+-interval )?\w+ on \S+(?: returned| could|$)"
@@ -55,6 +57,8 @@ FENCING = re.compile(
 )
 SUMMARY_NODE = re.compile(r"Node:? ([^\s:]+)")
 FAIL_COUNT = re.compile(r"(?<!\S)([^\s:]++)\S*+ migration-threshold=(\d{1,9}) +fail-count=(\d{1,9})")
+# A line of pcs's "PCSD Status". It is about the node's pcsd, and resembles a program's message.
+PCSD_TROUBLE = re.compile(r"(?<!\S)(?P<node>[\w.-]+): (?:Offline|Unable to authenticate)\s*$")
 FAILURES_HEADING = re.compile(r"(?:Failed|Pending) [\w ]*[Aa]ctions:")
 
 
@@ -83,7 +87,7 @@ def read_status(lines: Iterable[tuple[int, str]]) -> tuple[list[StatusEntry], li
 
     Also returns the lines of the status that are neither understood nor known to be routine.
     """
-    items = _items({number: LAST_CHANGE.sub("", line) for number, line in lines})
+    items = _items(_uncommented({number: LAST_CHANGE.sub("", line) for number, line in lines}))
     _add_times(items)
     entries, left_out, states = [], [], StateReader()
     node = ""  # whose fail counts are being listed
@@ -105,16 +109,35 @@ def read_status(lines: Iterable[tuple[int, str]]) -> tuple[list[StatusEntry], li
     entries += [StatusEntry(event, item.numbers, item.text, item.time) for item, event in states.events]
     if not entries and not left_out:  # the text is no status
         return [], []
-    # The advice of pcs is a part of the status, and must not be read as a log's warning.
+    # The advice of pcs and its lines on pcsd are a part of the status, and must not be read as a log's.
     advice = [item for item in items if "warning" in item.text.lower() and is_routine(item)]
-    entries += [StatusEntry(Logged(), item.numbers, item.text, item.time) for item in advice]
+    of_pcsd = [item for item in items if PCSD_TROUBLE.search(item.line)]
+    entries += [StatusEntry(Logged(), item.numbers, item.text, item.time) for item in [*advice, *of_pcsd]]
     left_out += [LeftOutLine(item.numbers[0], item.text, clone) for item, clone in states.unknown]
-    failed = {entry.event.resource for entry in entries if isinstance(entry.event, OperationFailed)}
-    for item in unexplained(items, states.seen):
-        count = FAIL_COUNT.search(item.line)
-        if not count or count[1] not in failed:  # a listed failure explains its fail count
-            left_out.append(LeftOutLine(item.numbers[0], item.text if item.has_bullet else item.line.strip()))
+    for item in _without_effects(unexplained(items, states.seen), [entry.event for entry in entries]):
+        left_out.append(LeftOutLine(item.numbers[0], item.text if item.has_bullet else item.line.strip()))
     return sorted(entries, key=lambda entry: entry.numbers[0]), sorted(left_out)
+
+
+def _without_effects(items: Iterable[StatusItem], events: list[LoggedEvent]) -> Iterator[StatusItem]:
+    """Leave out what the events explain: the fail count of a listed failure, and the pcsd of a lost node."""
+    failed = {event.resource for event in events if isinstance(event, OperationFailed)}
+    problems = [event for event in events if isinstance(event, StatusProblem)]
+    lost = {problem.node for problem in problems if problem.state in ("offline", "unclean")}
+    for item in items:
+        count, pcsd = FAIL_COUNT.search(item.line), PCSD_TROUBLE.search(item.line)
+        if not (count and count[1] in failed) and not (pcsd and pcsd["node"] in lost):
+            yield item
+
+
+def _uncommented(lines: dict[int, str]) -> dict[int, str]:
+    """Remove the "#" before the lines of a status that is quoted as a comment. Otherwise it is a prompt."""
+    comments = {
+        number: line[sign.end() :] for number, line in lines.items() if (sign := COMMENT_SIGN.match(line))
+    }
+    texts = (line.lstrip(" \t*") for line in comments.values())
+    is_status = any(form.match(text) for text in texts for form in (HEADER, NODE, NODE_LIST, PRIMITIVE))
+    return lines | comments if is_status else lines
 
 
 def _add_times(items: list[StatusItem]) -> None:

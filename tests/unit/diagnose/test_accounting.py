@@ -1,6 +1,7 @@
 """Each warning of a cluster daemon and each line of a status is explained, harmless, or left over."""
 
 import io
+import textwrap
 
 import pytest
 
@@ -242,7 +243,7 @@ def test_the_start_of_a_healthy_node_gets_an_all_clear(tmp_path, start):
     assert_all_clear(overview_of(tmp_path, text))
 
 
-@pytest.mark.parametrize("prefix", ["", "> "])
+@pytest.mark.parametrize("prefix", ["", "> ", "# ", "> # "])
 @pytest.mark.parametrize("text", [OLD_STATUS, NEW_STATUS])
 def test_a_healthy_status_gets_an_all_clear(tmp_path, text, prefix):
     assert_all_clear(overview_of(tmp_path, "".join(prefix + line for line in text.splitlines(keepends=True))))
@@ -275,8 +276,9 @@ def test_a_healthy_status_gets_an_all_clear(tmp_path, text, prefix):
         (NEW_STATUS, "keep-off\tprevents ip from running on elm", "a line of a later version"),
     ],
 )
-def test_any_other_line_of_a_status_rules_out_an_all_clear(tmp_path, text, healthy, changed):
-    overview = overview_of(tmp_path, text.replace(healthy, changed))
+@pytest.mark.parametrize("prefix", ["", "# "])
+def test_any_other_line_of_a_status_rules_out_an_all_clear(tmp_path, text, healthy, changed, prefix):
+    overview = overview_of(tmp_path, textwrap.indent(text.replace(healthy, changed), prefix))
     assert_left_over(overview, changed.splitlines()[-1])
     assert overview.not_judged
 
@@ -327,3 +329,108 @@ def test_a_labs_journal_is_accounted_for_in_the_same_way(message, is_cut):
     journal = records.LogSource("a:journal", "a", START, lambda: io.BytesIO(text), is_cut)
     answer = review.review(live.live_files([journal], {}, None, None))
     assert bool(answer.unaccounted) == (message == DIGEST or is_cut)
+
+
+def sections(overview):
+    return {section.label: section.lines for section in OverviewText.of(overview).closing_sections(overview)}
+
+
+@pytest.mark.parametrize("work", [[], [IDLE]])
+def test_a_line_that_is_not_understood_is_not_called_a_fault(tmp_path, work):
+    overview = overview_of(tmp_path, log_text((0, "a", *work, "corosync: [TOTEM ] A later version's words")))
+    assert opening(overview).startswith("Not judged")
+    assert list(sections(overview)) == ["Not understood", "Limits of this answer"]
+
+
+def test_the_pcsd_of_an_offline_node_is_no_further_fault_and_evidence_is_quoted_once(tmp_path):
+    text = "Online: [ ash ]\nOFFLINE: [ elm oak ]\nPCSD Status:\n  elm: Offline\n  oak: Offline\n"
+    overview = overview_of(tmp_path, text)
+    assert ([fault.code for fault in overview.other_faults], overview.left_out) == (["status"] * 2, [])
+    assert sections(overview)["Evidence"] == ["log0.log:2: OFFLINE: [ elm oak ]"]
+
+
+def test_the_pcsd_of_an_online_node_is_only_left_over(tmp_path):
+    overview = overview_of(tmp_path, OLD_STATUS.replace("elm: Online", "elm: Offline"))
+    assert_left_over(overview, "elm: Offline")
+    assert overview.other_faults == []
+
+
+@pytest.mark.parametrize("prefix", ["", "# "])
+def test_a_status_without_its_tabs_is_read(tmp_path, prefix):
+    text = textwrap.indent(OLD_STATUS.replace("\t", ""), prefix)
+    assert_all_clear(overview_of(tmp_path, text))
+    stopped = overview_of(tmp_path, text.replace("IPaddr2):Started ash", "IPaddr2):Stopped"))
+    assert opening(stopped) == "The status shows ip as stopped."
+
+
+def test_a_failed_action_in_a_commented_status_is_found(tmp_path):
+    failure = (
+        "Failed Resource Actions:\n  * ip_start_0 on elm 'error' (1): call=9, status='complete',"
+        " exitreason='', last-rc-change='Tue Mar  3 11:00:00 2026', queued=0ms, exec=5ms\n"
+    )
+    overview = overview_of(tmp_path, textwrap.indent(NEW_STATUS + failure, "# "))
+    assert opening(overview) == opening(overview_of(tmp_path, NEW_STATUS + failure))
+    assert overview.incidents or overview.other_faults
+    assert overview.left_out == []
+
+
+RING = "corosync: [TOTEM ] A new membership (1.2c) was formed. Members"
+JOIN = (f"{RING} joined: 2", "corosync: [QUORUM] Members[2]: 1 2")
+COROSYNC_START = "corosync: [MAIN  ] Corosync Cluster Engine 3.1.8 starting up"
+QUORATE = "corosync: [QUORUM] This node is within the primary component and will provide service."
+
+
+@pytest.mark.parametrize(
+    ("messages", "scope"), [(JOIN, "neither quorum"), ((COROSYNC_START, *JOIN, QUORATE), "show quorum")]
+)
+def test_the_verdict_on_a_log_of_corosync_alone_names_its_scope(tmp_path, messages, scope):
+    overview = overview_of(tmp_path, log_text((0, "a", *messages)))
+    assert_all_clear(overview)
+    assert scope in opening(overview)
+
+
+@pytest.mark.parametrize(
+    "messages",
+    [
+        (*JOIN, "corosync: [QUORUM] This node is within the non-primary component and will NOT provide"),
+        (*JOIN, "corosync: [VOTEQ ] Waiting for all cluster members. Current votes: 2 expected_votes: 3"),
+        (*JOIN, f"{RING} left: 2"),
+        (*JOIN, RING),
+        (*JOIN, DIGEST),
+        (*JOIN, "ledgerd: error: the journal is damaged"),
+        (COROSYNC_START, *JOIN),
+        (f"{RING} joined: 1", "corosync: [QUORUM] Members[1]: 1"),
+    ],
+)
+def test_a_log_of_corosync_with_any_doubt_gets_no_all_clear(tmp_path, messages):
+    overview = overview_of(tmp_path, log_text((0, "a", *messages)))
+    assert overview.scope is None
+    assert "No incident" not in opening(overview)
+
+
+RESOURCES = """\
+ip (ocf:heartbeat:IPaddr2): Started ash
+Clone Set: db-clone [db] (promotable):
+    Promoted: [ ash ]
+    Unpromoted: [ elm ]
+"""
+
+
+def test_the_verdict_on_a_list_of_running_resources_names_its_scope(tmp_path):
+    overview = overview_of(tmp_path, RESOURCES)
+    assert_all_clear(overview)
+    assert "Only the listed resources" in opening(overview)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        RESOURCES + "    Stopped: [ oak ]\n",
+        RESOURCES + "web (ocf:a:b): Started ash\nweb (ocf:a:b): Stopped\n",
+        RESOURCES.replace("Unpromoted", "Stopped"),
+        RESOURCES.replace("    Unpromoted: [ elm ]\n", ""),
+        RESOURCES.replace("Started", "Starting"),
+    ],
+)
+def test_a_list_of_resources_with_a_missing_instance_is_not_judged(tmp_path, text):
+    assert overview_of(tmp_path, text).not_judged.code == "report.left_out"

@@ -47,6 +47,7 @@ def record(lab: Lab, name: str, *, then: str) -> None:
 
 def main(prefixes: list[str]) -> None:
     names = [name for name in STATES if name.startswith(tuple(prefixes) or "")]
+    os.environ.pop("LABCTL_TIMEOUT_FACTOR", None)  # in a slow lab, live grading does not read the work
     try:
         with Lab.up(evidence.LAB, context=Context(student=STUDENT), family="debian") as lab:
             solved = None

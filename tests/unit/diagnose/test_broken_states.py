@@ -15,7 +15,7 @@ from tests.rig.broken_states import STATES
 @pytest.fixture
 def lab(tmp_path, monkeypatch):
     monkeypatch.setenv("LABCTL_STATE", str(tmp_path))
-    monkeypatch.setattr(start, "find", lambda _: SimpleNamespace(pid=1))
+    monkeypatch.setattr(start, "find", lambda _: SimpleNamespace(init=1))
     return Lab(evidence.LAB)
 
 

@@ -55,19 +55,23 @@ def by_person(files: Sequence[ExportFile]) -> list[list[ExportFile]]:
     people: list[list[ExportFile]] = []
     for file in files:
         if file.has_attempts:
-            same = [own for own in people if any(_is_same_person(earlier, file) for earlier in own)]
-            joined = [earlier for own in same for earlier in own]
-            people = [*(own for own in people if own not in same), [*joined, file]]
+            same = [person for person in people if any(_is_same_person(earlier, file) for earlier in person)]
+            joined = [earlier for person in same for earlier in person]
+            people = [*(person for person in people if person not in same), [*joined, file]]
     for file in files:
         if not file.has_attempts:
-            candidates = [own for own in people if any(_may_be_same_person(file, other) for other in own)]
+            candidates = [
+                person for person in people if any(_may_be_same_person(file, other) for other in person)
+            ]
             if len(candidates) > 1:
-                candidates = [own for own in candidates if any(_shares_a_pass(file, other) for other in own)]
+                candidates = [
+                    person for person in candidates if any(_shares_a_pass(file, other) for other in person)
+                ]
             if len(candidates) == 1:
                 candidates[0].append(file)
             else:
                 people.append([file])
-    return [sorted(own, key=lambda file: file.exported) for own in people]
+    return [sorted(person, key=lambda file: file.exported) for person in people]
 
 
 def _is_same_person(earlier: ExportFile, later: ExportFile) -> bool:

@@ -33,7 +33,7 @@ SETTINGS = ("maintenance", "unmanaged", "standby")  # their check says the same 
 
 
 def diagnosis_of(lab: LabSpec, examined: Examined, faults: Sequence[FaultInfo]) -> list[RankedProblem]:
-    """List what is wrong with a running lab, the worst first. Each root cause is told once."""
+    """List what is wrong with a running lab, the worst first. Each root cause is reported once."""
     if unjudged := next((result for result in examined.failures if result.not_judged), None):
         return [_problem_of_check(unjudged)]  # labctl cannot trust its facts
     untold = [result for result in examined.failures if result.cause is None]

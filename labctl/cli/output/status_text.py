@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     )
 
 MAX_EVENTS = 20
-MIN_REPEATS = 3  # from which an event is told once
+MIN_REPEATS = 3  # from which an event is reported once
 WITHOUT_CLUSTER = ("stopped", "absent", "nodes")
 # The translatable names of the states in `status --json`.
 STATES = {
@@ -247,7 +247,7 @@ def print_events(events: Sequence[ClusterEvent]) -> None:
 
 
 def _told_once(events: Sequence[ClusterEvent]) -> list[tuple[datetime, str]]:
-    """Return the events' times and messages. One that keeps recurring is told once, with a count."""
+    """Return the events' times and messages. One that keeps recurring is reported once, with a count."""
     times_by_message: dict[str, list[datetime]] = defaultdict(list)
     for event in events:
         times_by_message[event.message].append(datetime.fromisoformat(event.time).astimezone())

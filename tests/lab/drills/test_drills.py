@@ -229,7 +229,7 @@ def test_no_fault_slips_in_while_a_drill_examines_the_lab(pair):
 def test_a_broken_lab_is_refused(pair: Driver) -> None:
     pair.on("node2", "systemctl", "stop", "sshd.service")
     result = labctl("drill", "failover", "--lab", pair.name, check=False)
-    refused(result, FAILED, "node2", fix=f"labctl validate --lab {pair.name}")
+    refused(result, FAILED, "node2", fix=f"labctl exec node2 --lab {pair.name} -- systemctl enable --now ssh")
 
 
 def test_an_unknown_resource_is_refused(pair: Driver) -> None:

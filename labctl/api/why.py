@@ -34,6 +34,7 @@ from labctl.diagnose.checks.duplicates import duplicates, duplicates_warning
 from labctl.diagnose.checks.explain_node import of_node
 from labctl.diagnose.checks.failed_actions import failed_operations
 from labctl.diagnose.checks.kernel import missing_kernel_features
+from labctl.diagnose.checks.listening import unreachable_servers
 from labctl.diagnose.checks.node_names import ineffective_constraints
 from labctl.diagnose.checks.resource_state import find_instances, names_of, stopped_resources_in
 from labctl.diagnose.checks.result import in_node
@@ -206,6 +207,7 @@ def _of_resource(
     fields = account_fields(account, hint=lambda argv: for_lab(lab.name, in_node(reference, *argv)))
 
     ids = [instance.id for instance in instances]
+    fields["reasons"] = [*_if_unreachable(lab, roster, examined.facts, ids), *fields["reasons"]]
     if warning := _warning_if_running_twice(roster, examined.facts, ids, reference):
         fields["reasons"] = [warning, *fields["reasons"]]
     return Explanation(
@@ -216,6 +218,15 @@ def _of_resource(
         faults=active_faults(lab),
         **fields,
     )
+
+
+def _if_unreachable(lab: LabHandle, roster: Roster, facts: Facts, ids: Sequence[str]) -> list[Reason]:
+    """Return a reason for each of these resources that does not listen on its service address."""
+    return [
+        Reason(message=Joined("", [server.problem], end="."), hint=for_lab(lab.name, server.command))
+        for server in unreachable_servers(roster, facts)
+        if server.resource in ids
+    ]
 
 
 def _warning_if_running_twice(

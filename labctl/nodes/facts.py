@@ -15,8 +15,10 @@ from typing import Any, TypeAlias
 
 from labctl.base.text import Text
 from labctl.nodes.engine.base import PCSD_TIMER
+from labctl.nodes.listeners import ListeningSocket, parse_listeners
 from labctl.pacemaker.cib.clones import Clone, parse_clones
 from labctl.pacemaker.cib.policy import ClusterPolicy, FenceSetup, parse_cib, parse_configuration
+from labctl.pacemaker.cib.service_addresses import ManagedAddress, parse_addresses
 from labctl.pacemaker.corosync_status import Corosync, parse_corosync
 from labctl.pacemaker.idle import controller_state, is_busy_state
 from labctl.pacemaker.membership import Membership, RemoteConnection, parse_connections, parse_hosts
@@ -26,8 +28,8 @@ from labctl.pacemaker.status import ClusterView, parse_crm_mon
 FORMAT = 1
 TIMED_OUT = "no answer within"  # how the probe says that a tool or a BMC was too slow
 # A non-zero exit code of these is not an error: it is part of the answer (boot), or the tool is optional
-# (filter).
-MAY_FAIL = frozenset({"boot", "filter"})
+# (filter, listeners).
+MAY_FAIL = frozenset({"boot", "filter", "listeners"})
 # pcsd's units, and the units that wait for them at boot.
 LATE_UNITS = frozenset(
     {"pcsd.service", "pcsd-ruby.service", "multi-user.target", "systemd-update-utmp-runlevel.service"}
@@ -191,6 +193,8 @@ class NodeFacts:
     tool_errors: Mapping[str, str] = field(default_factory=dict)  # tool → why it failed
     configuration: ClusterPolicy | None = None
     clones: tuple[Clone, ...] = ()
+    addresses: tuple[ManagedAddress, ...] = ()  # those of the cluster's resources
+    listeners: tuple[ListeningSocket, ...] = ()  # only if one of these addresses is started
     pcsd: Mapping[str, str] = field(default_factory=dict)  # by host; see pcsd() in the probe
     qnetd: Mapping[str, str] = field(default_factory=dict)  # by address: "" if it answered, else the reason
     at_boot: frozenset[str] = frozenset()  # the units that systemd starts by itself
@@ -333,6 +337,8 @@ def parse_node(document: Mapping[str, Any], *, clock: tuple[float, float] = (0.0
         scores=parse_scores(output_if_ok.get("scores", "")),
         journal=tuple(_rows(output_if_ok, "journal")),
         clones=parse_clones(attached_cib) if attached_cib else clones,
+        addresses=parse_addresses(cib or attached_cib),
+        listeners=parse_listeners(output_if_ok.get("listeners", "")),
         hosts=parse_hosts(str(document.get("hosts", ""))),
         connections=parse_connections(cib or attached_cib),
         disk_mounts=dict(document.get("disk_mounts", {})),

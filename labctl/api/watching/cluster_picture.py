@@ -11,6 +11,7 @@ from pydantic import Field, field_validator
 from labctl.api.common.result import Result
 from labctl.diagnose.checks.duplicates import Duplicate, duplicates
 from labctl.diagnose.checks.failed_actions import NOT_EXAMINED, FailureCauses
+from labctl.diagnose.checks.listening import unreachable_servers
 from labctl.diagnose.checks.partitions import Partition
 from labctl.diagnose.checks.resource_state import changing_resources, unpromoted_clones
 from labctl.diagnose.checks.roster import Roster
@@ -85,6 +86,7 @@ class LiveCluster(Result):
     links: list[Link]
     sides: list[Side] = Field(description="The partitions that run Pacemaker, the authoritative one first.")
     duplicates: list[Duplicate] = Field(default=[], description="The resources that run twice.")
+    unreachable: list[str] = Field(default=[], description="The servers that listen on other addresses.")
 
     @field_validator("sides")
     @classmethod
@@ -131,6 +133,7 @@ def live_cluster(
             )
             for duplicate in duplicates(roster, reports)
         ],
+        unreachable=[server.resource for server in unreachable_servers(roster, reports)],
     )
 
 

@@ -69,6 +69,11 @@ KINDS = {
     "changing": ProblemKind(
         "service-down", Text("Not available until an action has finished: {names}."), ("resources.running",)
     ),
+    "unreachable": ProblemKind(
+        "service-down",
+        Text("Running, but not listening on the service address: {names}."),
+        ("resources.listening",),
+    ),
     "stopped": ProblemKind(
         "service-down", Text("The cluster is configured, but Pacemaker is not running."), ("daemons", "dc")
     ),
@@ -199,6 +204,7 @@ def _of_cluster(
     yield from _of_members(cluster, side, machines, intended)
     yield from _of_links(cluster, side)
     yield from _of_resources(side, sites)
+    yield from _about("unreachable", resources=cluster.unreachable)
 
 
 def _members_in(side: Side, states: Collection[str], but: Collection[str] = ()) -> list[str]:

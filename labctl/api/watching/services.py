@@ -31,7 +31,7 @@ from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.container import mac
 from labctl.nodes.facts import NodeFacts
 from labctl.pacemaker.cib.configuration import CibConfiguration, read_configuration
-from labctl.trials.drills.evidence import ADDRESSES
+from labctl.pacemaker.cib.service_addresses import ADDRESS_AGENTS
 
 CONNECT_SECONDS = 2.0  # short, because it limits how precisely an outage is measured
 ANSWER_SECONDS = 15.0  # Tomcat compiles a page at its first request
@@ -93,7 +93,7 @@ def addresses_in(configuration: CibConfiguration, lab: LabSpec) -> list[ServiceA
     services = []
     for primitive in configuration.primitives():
         address = configuration.parameters(primitive).get("ip", "")
-        if configuration.agent(primitive).type in ADDRESSES and address_in_lab(address, lab):
+        if configuration.agent(primitive).type in ADDRESS_AGENTS and address_in_lab(address, lab):
             outermost = configuration.lineage(primitive)[-1]  # its group or clone, or the primitive itself
             members = list(outermost.iter("primitive"))
             # The server is among the other members of the group. Without any, it may be any resource.

@@ -13,6 +13,7 @@ from labctl.diagnose.checks.causes import of_machines, of_name, of_unit
 from labctl.diagnose.checks.cluster import NO_CLUSTER
 from labctl.diagnose.checks.failed_actions import FailureCauses, failed_operations
 from labctl.diagnose.checks.fencing import device_targets
+from labctl.diagnose.checks.listening import check_listening
 from labctl.diagnose.checks.obstacles import BUSY, Diagnoses
 from labctl.diagnose.checks.resource_state import find_instances
 from labctl.diagnose.checks.resources_running import EMPTY_VIEW, check_running
@@ -65,6 +66,7 @@ def check_all(
         kernel.check(roster, reference_facts),
         check_failures(roster, reference, reference_facts, causes.get(reference, {})),
         check_running(roster, reference, reference_facts, diagnoses.get(reference, {})),
+        *check_listening(roster, facts),
         check_leftover_constraints(reference, reference_facts),
         check_enabled_at_boot(roster, facts, reference_facts),
     ]

@@ -71,11 +71,13 @@ TOOLS: dict[str, Sequence[str]] = {
     "cmap": ("corosync-cmapctl", "nodelist.", "totem.cluster", "quorum."),  # each key costs two requests
     "crm_mon": CRM_MON,
     "cib": ("cibadmin", "--query", "--scope=configuration"),
+    "listeners": ("ss", "-Hltnp"),  # only if the cluster manages an address
 }
-OF_MEMBERS = ("links", "quorum", "cmap", "crm_mon", "cib", "controller")
-OF_RESOURCES = ("cmap", "crm_mon", "cib", "controller")
+OF_MEMBERS = ("links", "quorum", "cmap", "crm_mon", "cib", "controller", "listeners")
+OF_RESOURCES = ("cmap", "crm_mon", "cib", "controller", "listeners")
 # Only the CIB has the addresses of remote nodes, and the number of instances that may be promoted.
 NEEDS_CIB = re.compile(r'type="remote"|role="(?:Promoted|Master)"')
+HAS_ADDRESS = re.compile(r':IPaddr2?" role="Started"')
 NETWORK_TESTS = ("names", "pcsd", "qnetd")  # keys of both the request and the document
 CLOCKS = re.compile(r"^Date: .*$|<last_update [^>]*>", re.MULTILINE)  # they would make all answers differ
 
@@ -343,8 +345,13 @@ def run_tools(request: Mapping[str, Any], known: Mapping[str, Any]) -> dict[str,
     """The result of each of the request's programs."""
     pace, programs = request.get("pace", 1.0), commands(request)
     environment = {**ENVIRONMENT, "IPMI_PASSWORD": request["bmcs"][0]["password"] if request["bmcs"] else ""}
+    listeners = programs.pop("listeners", None)
     outputs = run_all({name: argv for name, argv in programs.items() if name not in known}, pace, environment)
-    if "cib" not in programs and NEEDS_CIB.search(outputs.get("crm_mon", {}).get("out", "")):
+    status = (known.get("crm_mon") or outputs.get("crm_mon", {})).get("out", "")
+    if listeners and HAS_ADDRESS.search(status):
+        outputs |= run_all({"listeners": listeners}, pace)
+    needs_cib = "listeners" in outputs or NEEDS_CIB.search(status)
+    if needs_cib and "crm_mon" in outputs and "cib" not in programs:
         # It stays with crm_mon's result, which may be reused.
         outputs["crm_mon"]["cib"] = run_all({"cib": TOOLS["cib"]}, pace)["cib"]["out"]
     for name in outputs.keys() & {"crm_mon", "quorum"}:

@@ -127,7 +127,7 @@ class Feed:
         request = {
             **BASIC_REQUEST,
             "member": True,
-            "only": ["addresses", "links", "quorum", "cmap", "crm_mon"],
+            "only": ["addresses", "links", "quorum", "cmap", "crm_mon", "listeners"],
             "markers": INCIDENT_MARKERS,
             "pace": self._engine.timeout_factor,
             "history": HISTORY_SECONDS,

@@ -6,10 +6,10 @@ from collections.abc import Iterator, Mapping
 from xml.etree import ElementTree as ET
 
 from labctl.pacemaker.cib.configuration import CibConfiguration, read_configuration
+from labctl.pacemaker.cib.service_addresses import ADDRESS_AGENTS
 from labctl.trials.drills.watchlist import Watchlist, primitives, promoted_key
 
 Evidence = Mapping[str, tuple[str, str]]
-ADDRESSES = frozenset({"IPaddr", "IPaddr2"})
 # Where each provider's Dummy and Stateful keep their state by default.
 STATE_DIRECTORIES = {"pacemaker": "/run", "heartbeat": "/run/resource-agents"}
 # The agents of resource-agents and of PostgreSQL Automatic Failover, and the default `pgdata` of both.
@@ -35,7 +35,7 @@ def _of(
         role = "promoted-file", f"/run/labctl-stub/{name}"
     elif (options.possible.keys() - options.keys()) & {"ip", "directory", "state"}:  # differs by node
         yield name, ("process", name)
-    elif agent in ADDRESSES:
+    elif agent in ADDRESS_AGENTS:
         yield name, ("address", options.get("ip", ""))
     elif agent == "Filesystem":
         yield name, ("mount", options.get("directory", "").rstrip("/"))

@@ -6,6 +6,7 @@
     ci/bench.py first --commit COMMIT --family FAMILY [--rounds N] [--parts PART,…] [--json FILE]
     ci/bench.py gfs2 --commit COMMIT [--rounds N] [--json FILE]
     ci/bench.py scale [--rounds N] [--parts PART,…] [--json FILE]
+    ci/bench.py commands [--json FILE]
     ci/bench.py audit [--commit COMMIT] [--rounds N] [--parts PART,…] [--json FILE]
     ci/bench.py start [--rounds N] [--json FILE]
     ci/bench.py snapshot [--rounds N] [--nodes N] [--json FILE]
@@ -25,6 +26,7 @@ compare   against that commit: the start, short commands, a snapshot, a restore,
 first     the first `up` in an empty state directory, with the host's base image and a local registry's
 gfs2      day3/gfs2 from the accepted offer to a passed `check`; `pcs status` in a VM against a container
 scale     `status` with 4 and 16 nodes, and with 30 and 300 resources
+commands  the CPU time of each everyday command by CLI, API and page, also with 40 resources and 10 snapshots
 audit     the audit
 start     labctl's own start: `--version`, `ls` and its imports
 snapshot  `snapshot create` and `restore` with 100 MB changed
@@ -61,6 +63,7 @@ import labctl
 from ci.benchmarks import (
     bench_audit,
     bench_class,
+    bench_commands,
     bench_compare,
     bench_course,
     bench_drill,
@@ -92,6 +95,7 @@ BENCHES = (
     "first",
     "gfs2",
     "scale",
+    "commands",
     "audit",
     "start",
     "snapshot",
@@ -126,6 +130,7 @@ def main() -> int:
             "first": _bench_first,
             "gfs2": _bench_gfs2,
             "scale": _bench_scale,
+            "commands": _bench_commands,
             "audit": _bench_audit,
             "start": _bench_start,
             "snapshot": _bench_snapshot,
@@ -360,6 +365,16 @@ def _bench_scale(arguments: argparse.Namespace) -> dict[str, Any]:
     print(bench_table.caption(host, arguments.rounds), end="\n\n")
     print(bench_scale.tables(sizes))
     return document
+
+
+def _bench_commands(arguments: argparse.Namespace) -> dict[str, Any]:
+    this = bench_subject.Subject(lab=UP)
+    columns = {}
+    for title, seconds in bench_commands.measure(this, _prepared(this, arguments.family)):
+        columns[title] = seconds
+        _note(f"{title}: {seconds}")
+    print(bench_commands.table(columns))
+    return {"host": _host(), "columns": columns}
 
 
 def _bench_audit(arguments: argparse.Namespace) -> dict[str, Any]:

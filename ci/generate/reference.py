@@ -36,7 +36,10 @@ VALUES = {"<str>": "WORD", "<int>": "NUMBER", "<int range>": "NUMBER"}
 
 OPTION_COLUMNS = ("option", "meaning", "default")
 # Described once. A command in which one has another meaning or default keeps its own row.
-COMMON_OPTIONS = ("--lab", "--json", "--junit", "--dry-run", "--wait", "--lang", "--course", "--class")
+COMMON_OPTIONS = (
+    "--lab", "--json", "--junit", "--dry-run", "--yes", "--wait", "--timeout", "--family", "--no-save",
+    "--lang", "--course", "--class", "--student",
+)  # fmt: skip
 MIN_REFERRED_OPTIONS = 3
 
 # Each variable that a user may set; "" for one that only takes an option's place.
@@ -117,8 +120,7 @@ The [keys of JSON documents](json.md) have a page of their own.
 MORE_VARIABLES = """\
 `NO_COLOR` disables colours. `LC_ALL`, `LC_MESSAGES` and `LANG` choose the language if nothing above
 does. When `./lab` becomes root, it passes on these, all variables that begin with `LABCTL_` or `PIP_`, `CI`,
-`TERM`, `SSL_CERT_FILE`, `REQUESTS_CA_BUNDLE`, and
-`HTTP_PROXY`, `HTTPS_PROXY`, `ALL_PROXY` and `NO_PROXY` in upper or lower case.
+`TERM`, and the variables for proxies, certificates and registries.
 """
 MORE_EXIT_CODES = """\
 `exec`, `ssh`, `cp`, `podman`, `virsh` and `console` return the exit code of the program that they run.
@@ -219,7 +221,9 @@ def _section(name: str, command: Command, options: list[Row], references: list[s
         for parameter in command.params
         if isinstance(parameter, TyperArgument) and parameter.help
     ]
-    parts = [f"### {name}\n", f"{cleandoc(command.help or '')}\n", f"    {_usage(name, command)}\n"]
+    parts = [f"### {name}\n", f"{cleandoc(command.help or '')}\n"]
+    if (usage := _usage(name, command)) != f"{name} [OPTION]…":  # that would only repeat the heading
+        parts.append(f"    {usage}\n")
     if rows := [*arguments, *options]:
         width = None if any(default for *_, default in rows) else -1  # without an empty column of defaults
         parts.append(_table(OPTION_COLUMNS[:width], [row[:width] for row in rows]))
@@ -282,12 +286,14 @@ def _as_option(variable: str, known: dict[str, Command]) -> str:
 
 
 def error_codes() -> set[str]:
-    """The specific codes: string literals of the form area.reason that the source passes as a code."""
+    """The specific codes: strings of the form area.reason that a module passes as a code."""
+    code = r'"([a-z_]+\.[a-z0-9_.]+)"'
     found: set[str] = set()
     for path in Path(errors.__file__).parents[1].rglob("*.py"):
-        found.update(
-            re.findall(r'\bcode(?:: str)? ?= ?"([a-z_]+\.[a-z0-9_.]+)"', path.read_text(encoding="utf-8"))
-        )
+        source = path.read_text(encoding="utf-8")
+        found.update(re.findall(rf"\bcode(?:: str)? ?= ?{code}", source))
+        for constant in re.findall(r"\bcode=([A-Z_]+)\b", source):
+            found.update(re.findall(rf"(?m)^{constant}(?:: Final)? = {code}", source))
     named = {ROOT_REQUIRED, HEAL_PENDING, WITHDRAWN, crashes.CODE, internal_failures.PROBE_CRASHED}
     return found | named | internal_failures.TRANSIENT
 

@@ -19,6 +19,7 @@ from labctl.host.containers_conf import (
     LAB_TMP_DIR,
     NETAVARK_WITH_NFTABLES,
     NETAVARK_WITHOUT_FIREWALL,
+    Programs,
     containers_conf,
     environment,
     programs,
@@ -30,15 +31,13 @@ from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.container import bridge_name, mac, network_name, of_network
 from labctl.nodes.engine.domain import Hardware
 from labctl.nodes.engine.hypervisors import hypervisor_of
+from labctl.nodes.engine.runtime_container import RUN_ROOT
 from labctl.nodes.storage.base import LIO
 from labctl.nodes.storage.lio_session import RECORD_ROOTS
 
 # podman's database records the path of its storage, so it gets paths that stay the same if the state moves.
 FIXED_STORAGE, FIXED_IMAGES = Path("/labctl/storage"), Path("/labctl/images")
 AT_FIXED_PATH = "labctl-fixed-path-1"  # a file in a storage whose database has FIXED_STORAGE
-# Relative to /run inside the bubble, which is empty at every start: run-time state must not
-# outlive the processes that it describes.
-RUN_ROOT = Path("/run/containers/storage")
 # A node's disk and its image are different file systems. Without xino, the overlay's files would have other
 # device numbers than its directories, and `du -x` would skip them (Linux's filesystems/overlayfs.rst).
 STORAGE_OPTIONS = f"""\
@@ -75,12 +74,19 @@ def prepare(
     lab: LabSpec, paths: LabPaths, images: Path, hardware: Hardware | None = None, timeout_factor: float = 1.0
 ) -> BubbleSettings:
     """Write the configuration of the lab's podman before its bubble starts, and return settings_for() it."""
-    _write_podman_configuration(lab, paths)
-    return settings_for(lab, paths, images, hardware, timeout_factor)
+    host_programs = programs()
+    _write_podman_configuration(lab, paths, host_programs)
+    return settings_for(lab, paths, images, hardware, timeout_factor, host_programs=host_programs)
 
 
 def settings_for(
-    lab: LabSpec, paths: LabPaths, images: Path, hardware: Hardware | None, timeout_factor: float
+    lab: LabSpec,
+    paths: LabPaths,
+    images: Path,
+    hardware: Hardware | None,
+    timeout_factor: float,
+    *,
+    host_programs: Programs,
 ) -> BubbleSettings:
     """Return the settings of the bubble, the set of Linux namespaces in which the lab runs.
 
@@ -99,7 +105,7 @@ def settings_for(
             # The bubble's Python processes must import this copy of labctl, wherever it was started from.
             "PYTHONPATH": str(Path(labctl.__file__).resolve().parent.parent),
         },
-        host_paths=_host_paths(lab, images),
+        host_paths=_host_paths(lab, images, host_programs),
         fixed_paths={str(FIXED_STORAGE): str(paths.storage), str(FIXED_IMAGES): str(images)},
         callers=callers(),  # the UIDs of the host users who may connect to the bubble's ports
         # The command that connects the bubble to external networks.
@@ -119,26 +125,25 @@ def settings_for(
     )
 
 
-def _host_paths(lab: LabSpec, images: Path) -> list[str]:
+def _host_paths(lab: LabSpec, images: Path, chosen: Programs) -> list[str]:
     """The state and programs that the bubble needs. The engine adds a node's volumes when it starts."""
     state = [state_root(), images, vm_images()]  # the last two may be links to other disks
     groups = ["up", *(["vm"] if lab.has_vms else []), *(["iscsi"] if lab.storage.driver == LIO else [])]
     names = [name for need in packages.table() if need.group in groups for name in need.programs]
-    chosen = programs()
     podman_parts = [str(path) for path in (chosen.runtime, chosen.conmon, chosen.netavark) if path]
     iscsi_records = RECORD_ROOTS if "iscsi" in groups else ()
     needed = [*state, *iscsi_records, *own_root.installations([*names, *podman_parts])]
     return list(dict.fromkeys(map(str, needed)))
 
 
-def _write_podman_configuration(lab: LabSpec, paths: LabPaths) -> None:
+def _write_podman_configuration(lab: LabSpec, paths: LabPaths, host_programs: Programs) -> None:
     """Create the lab's directories, and write its storage.conf, containers.conf and podman networks."""
     files.make_plain_directory(paths.root, mode=0o700)
     for folder in (paths.conf, paths.logs, paths.storage, paths.networks):
         folder.mkdir(mode=0o700, exist_ok=True)
     storage, containers = paths.conf / "storage.conf", paths.conf / "containers.conf"
     storage.write_text(storage_conf(_graph_root(paths), RUN_ROOT) + STORAGE_OPTIONS)
-    containers.write_text(_containers_conf(paths, isolated=lab.isolated))
+    containers.write_text(_containers_conf(paths, host_programs, isolated=lab.isolated))
     if lab.has_containers:
         _write_networks(lab, paths)
 
@@ -159,12 +164,11 @@ def _bmcs(lab: LabSpec) -> list[BmcSpec]:
     ]
 
 
-def _containers_conf(paths: LabPaths, *, isolated: bool) -> str:
+def _containers_conf(paths: LabPaths, host_programs: Programs, *, isolated: bool) -> str:
     """Return the containers.conf of the lab's podman, and keep netavark from changing the firewall.
 
     A recent netavark has a setting for that. For an older one, this writes stubs for iptables.
     """
-    host_programs = programs()
     netavark_version = host_programs.netavark_version()
     can_disable_firewall = netavark_version is not None and netavark_version >= NETAVARK_WITHOUT_FIREWALL
     _stub_directory(paths).mkdir(mode=0o700, exist_ok=True)

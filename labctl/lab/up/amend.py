@@ -7,6 +7,7 @@ from typing import Final
 
 from labctl.base.text import ProgressCallback, Text
 from labctl.bubble import daemon
+from labctl.host.containers_conf import programs
 from labctl.lab.bubble import settings_for
 from labctl.lab.host_ports import could_strangers_log_in
 from labctl.lab.up import lab_file_cib
@@ -123,7 +124,9 @@ def _update_time_server(context: UpContext, _: LabSpec) -> None:
 def _update_daemon(context: UpContext, _: LabSpec) -> None:
     """Give the lab's daemon its new forwarded ports and BMCs."""
     hardware = context.known.machines
-    settings = settings_for(context.lab, context.paths, context.images, hardware, context.timeout_factor)
+    settings = settings_for(
+        context.lab, context.paths, context.images, hardware, context.timeout_factor, host_programs=programs()
+    )
     daemon.renew(context.paths, settings)
     if files := agent_files(context.lab):  # fence_labctl has the BMCs' addresses
         _on_all_nodes(context, lambda node, _: node.put(files))

@@ -21,8 +21,11 @@ from labctl.base.errors import ActionFailed
 from labctl.base.text import Text
 from labctl.host.limits import has_capability
 
-# Below the runroot of the lab's storage.conf; "userdata" is a container's run directory.
-CONMON_PID_FILES = "run/containers/storage/overlay-containers/*/userdata/conmon.pid"
+# The runroot of the lab's storage.conf. The bubble's /run is empty at every start, so run-time state does not
+# outlive the processes that it describes.
+RUN_ROOT = Path("/run/containers/storage")
+# "userdata" is a container's run directory.
+CONMON_PID_FILES = f"{RUN_ROOT.relative_to('/')}/overlay-containers/*/userdata/conmon.pid"
 FORKED_WITHOUT_EXEC = 0x40  # PF_FORKNOEXEC, in the flags of proc_pid_stat(5)
 # In the order of their numbers, which is that of /proc/PID/limits.
 LIMITS = (

@@ -166,7 +166,7 @@ def test_the_running_lab_gets_what_has_changed_and_nothing_else(change, paths, m
     for node in ("node1", "node2"):
         engine.node(node).put([File(COROSYNC_CONF, conf)])
     factors = []
-    monkeypatch.setattr(amend, "settings_for", lambda *arguments: factors.append(arguments[-1]))
+    monkeypatch.setattr(amend, "settings_for", lambda *arguments, **_: factors.append(arguments[-1]))
     monkeypatch.setattr(amend.daemon, "renew", lambda *_: None)
     context = SimpleNamespace(
         engine=engine, lab=now.lab, known=now, until=Until.ALL, paths=paths, images=paths.root,

@@ -69,8 +69,20 @@ class HostTerminal:
         return run.hung_up(self._process)
 
 
-class HostPipe:
-    """A host process whose standard input and output are one socket."""
+class SocketPipe:
+    """A command whose standard input and output are one socket."""
+
+    _socket: socket.socket
+
+    def fileno(self) -> int:
+        return self._socket.fileno()
+
+    def resize(self, columns: int, rows: int) -> None:
+        """Do nothing, because a pipe has no terminal."""
+
+
+class HostPipe(SocketPipe):
+    """A process on the host."""
 
     def __init__(self, argv: Sequence[str]) -> None:
         self._socket, child_end = socket.socketpair()
@@ -79,23 +91,14 @@ class HostPipe:
             self._process = run.spawn(duplex, log_file=Path(os.devnull), stdin=child_end.fileno())
         self._socket.setblocking(False)
 
-    def fileno(self) -> int:
-        return self._socket.fileno()
-
-    def resize(self, columns: int, rows: int) -> None:
-        """Do nothing, because a pipe has no terminal."""
-
     def close(self) -> int | None:
         self._socket.close()
         run.kill_group(self._process)
         return run.hung_up(self._process)
 
 
-class ContainerPipe:
-    """A command in a container whose standard input and output are one socket.
-
-    errors: the end of its standard error, once the channel is closed.
-    """
+class ContainerPipe(SocketPipe):
+    """A command in a container. errors: the end of its standard error, once the channel is closed."""
 
     def __init__(self, root: Path, name: str, argv: Sequence[str]) -> None:
         """Start the command. root: the bubble's root directory. Raises ActionFailed."""
@@ -110,12 +113,6 @@ class ContainerPipe:
             files.callback(self._command.close)
             self._files = files.pop_all()
         self._socket.setblocking(False)
-
-    def fileno(self) -> int:
-        return self._socket.fileno()
-
-    def resize(self, columns: int, rows: int) -> None:
-        """Do nothing, because a pipe has no terminal."""
 
     def close(self) -> int | None:
         self._socket.close()

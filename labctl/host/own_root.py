@@ -25,7 +25,8 @@ REGISTRY_SETTINGS = ("registries", "certs", "auth.json", "policy.json")
 DIRECTORIES = {"/proc": 0o555, "/dev/shm": 0o1777, "/run/lock": 0o755, "/tmp": 0o1777, "/var/tmp": 0o1777}  # noqa: S108
 VARIABLES = ("PATH", "HOME", "LD_LIBRARY_PATH", "LC_ALL", "LANGUAGE", "LABCTL_")
 INSTALLED = ("lib", "lib64", "libexec", "share", "etc")  # beside a program's directory
-CALLERS_VARIABLES = "LABCTL_CALLER_"  # they are meant for a lab file, and may be secrets
+# Variables that are meant for a lab file, and may be secrets. labctl.base.callers would be slow to import.
+PASSED_PREFIX = "LABCTL_CALLER_"
 MAX_LINKS = 40  # as in path_resolution(7)
 
 
@@ -144,7 +145,7 @@ def _registry_settings() -> Iterator[str]:
 def keep_environment(more: tuple[str, ...] = ()) -> None:
     """Remove this process's environment variables, except VARIABLES and `more`, which are prefixes."""
     for name in list(os.environ):
-        if not name.startswith(VARIABLES + more) or name.startswith(CALLERS_VARIABLES):
+        if not name.startswith(VARIABLES + more) or name.startswith(PASSED_PREFIX):
             del os.environ[name]
 
 

@@ -49,6 +49,7 @@ def _run(command: list[str]) -> int:
     programs = own_root.installations(["podman", "mmdebstrap", "timeout", *_credential_helpers()])
     named = own_root.paths_named_in([*command, *values, *_configured_strings()])
     devices = own_root.HostPath("/dev")
+    # The descriptors of the mounted paths stay open until this process exits.
     own_root.enter([*PATHS, sys.prefix, sys.base_prefix, *programs, *named], devices=devices)
     child = os.posix_spawnp(command[0], command, os.environ, setsigdef=[signal.SIGPIPE])
     while (ended := os.wait())[0] != child:  # PID 1 also reaps orphans

@@ -4,6 +4,7 @@ import os
 
 import pytest
 
+from labctl.base.callers import PASSED_PREFIX
 from labctl.base.errors import CommandFailed
 from labctl.base.run import run
 from labctl.host import own_root
@@ -131,3 +132,9 @@ def test_a_program_outside_usr_brings_its_libraries(tmp_path, monkeypatch):
     needed = set(own_root.installations(["podman"]))
     assert {str(tmp_path / name) for name in ("links/podman", "conda/bin", "conda/lib")} <= needed
     assert not any("unused" in path for path in needed)
+
+
+def test_the_callers_variables_for_a_lab_file_do_not_reach_the_image_store(tmp_path):
+    variables = in_store(tmp_path, "env", **{f"{PASSED_PREFIX}WORD": "s3cret", "LABCTL_WORD": "kept"})
+    assert "LABCTL_WORD=kept" in variables
+    assert "s3cret" not in variables

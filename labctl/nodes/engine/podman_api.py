@@ -7,7 +7,9 @@ use libpod's JSON documents directly (https://docs.podman.io/en/latest/_static/a
 from __future__ import annotations
 
 import json
+import socket
 import threading
+import traceback
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, cast
@@ -27,11 +29,11 @@ CALL_TIMEOUT = 60.0
 class Api:
     """One lab's podman service. Safe to use from several threads: each has its own connection."""
 
-    def __init__(self, lab: str, socket: Path, timeout_factor: float = 1.0) -> None:
+    def __init__(self, lab: str, socket_path: Path, timeout_factor: float = 1.0) -> None:
         """timeout_factor: multiplies the timeout of every call."""
         self._timeout_factor = timeout_factor
         self._lab = lab
-        self._socket = socket
+        self._socket = socket_path
         self._local = threading.local()
 
     def _client(self) -> APIClient:
@@ -73,6 +75,7 @@ class Api:
             causes = _causes(error)
             is_timeout = any(isinstance(cause, TimeoutError) for cause in causes)
             if not is_timeout:
+                _close_unconnected_socket(causes[-1])
                 raise self.unreachable(repr(causes[-1]), f"{method} {path}") from None
             # noted() records this as labctl's own failure, even if a caller catches the error.
             raise internal_failures.noted(_timed_out(method, path, timeout)) from None
@@ -124,6 +127,13 @@ def _causes(error: BaseException) -> list[BaseException]:
     """
     cause = error.__cause__ or error.__context__
     return [error, *(_causes(cause) if cause else ())]
+
+
+def _close_unconnected_socket(error: BaseException) -> None:
+    """Close the socket whose connect() has raised this error. podman-py does not (its api/uds.py)."""
+    for frame, _ in traceback.walk_tb(error.__traceback__):
+        if isinstance(owner := frame.f_locals.get("self"), socket.socket):
+            owner.close()
 
 
 def reason_of(answer: Any) -> str:

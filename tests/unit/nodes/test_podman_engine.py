@@ -1,5 +1,6 @@
 """PodmanEngine against a socket that answers as libpod does: refusals, silence, and the order of calls."""
 
+import gc
 import json
 import socketserver
 import tempfile
@@ -12,7 +13,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from labctl.base.errors import HostLacks
+from labctl.base.errors import ActionFailed, HostLacks
 from labctl.nodes.engine.base import Appliance, File
 from labctl.nodes.engine.podman import PodmanEngine
 from labctl.nodes.engine.podman_api import Api
@@ -71,6 +72,15 @@ def test_a_service_that_stays_silent_is_a_timeout(podman, path):
 def test_a_service_that_hangs_up_is_no_timeout(podman):
     with closing(Api("x", podman.socket_path)) as api, raises_code("podman.unreachable"):
         api.call("GET", "/hang-up")
+
+
+def test_a_service_that_has_ended_leaves_no_socket_open(tmp_path):
+    gc.collect()
+    before = set(Path("/proc/self/fd").iterdir())
+    with closing(Api("x", tmp_path / "gone")) as api, pytest.raises(ActionFailed) as raised:
+        api.call("GET", "/containers/json")
+    assert raised.value.code == "podman.unreachable"
+    assert set(Path("/proc/self/fd").iterdir()) <= before
 
 
 def test_a_refused_start_is_reported_and_not_repeated(podman):

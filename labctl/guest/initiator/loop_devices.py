@@ -154,19 +154,26 @@ def _attach(config: bytes, directory: Path) -> tuple[int, int]:
     try:
         for _ in range(_TRIES):
             number = fcntl.ioctl(control, _GET_FREE)
-            with device_node(stat.S_IFBLK, os.makedev(LOOP_MAJOR, number), directory) as path:
-                loop = os.open(path, os.O_RDWR | os.O_CLOEXEC)
             try:
-                fcntl.ioctl(loop, _CONFIGURE, config)
+                return number, _configure(number, config, directory)
             except OSError as error:
-                os.close(loop)
-                if error.errno not in (errno.EBUSY, errno.ENXIO):
+                if error.errno not in (errno.EBUSY, errno.ENXIO):  # another process has taken or removed it
                     raise
-                continue
-            return number, loop
     finally:
         os.close(control)
     raise NoLoopDevice(f"{_TRIES} times another process took the free loop device first")
+
+
+def _configure(number: int, config: bytes, directory: Path) -> int:
+    """Open and configure a free loop device, and return its descriptor. Raises OSError."""
+    with device_node(stat.S_IFBLK, os.makedev(LOOP_MAJOR, number), directory) as path:
+        loop = os.open(path, os.O_RDWR | os.O_CLOEXEC)
+    try:
+        fcntl.ioctl(loop, _CONFIGURE, config)
+    except OSError:
+        os.close(loop)
+        raise
+    return loop
 
 
 def _config(backing: int, name: str, flags: int) -> bytes:

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
 import os
+import socket
 from pathlib import Path
 
 import pytest
@@ -162,6 +164,26 @@ def test_a_disk_that_was_let_go_meanwhile_does_not_end_the_flushing(monkeypatch:
         flusher.submit(loop.release_cache)
     assert flusher.finish(5)
     assert turns == [gone, there]
+
+
+def test_a_free_loop_device_that_is_removed_before_it_is_opened_is_skipped(tmp_path, monkeypatch):
+    free = iter([3, 4])
+
+    @contextlib.contextmanager
+    def device_node(kind, number, directory):
+        if number != os.makedev(loop_devices.LOOP_MAJOR, 3):
+            yield Path(os.devnull)
+            return
+        with socket.socket(socket.AF_UNIX) as removed:  # opening it fails with ENXIO, as for a removed device
+            removed.bind("removed")
+            yield Path("removed")
+
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(loop_devices, "device_node", device_node)
+    monkeypatch.setattr(loop_devices.fcntl, "ioctl", lambda _, __, *config: 0 if config else next(free))
+    number, descriptor = loop_devices.attach(7, "lun1", 0)
+    os.close(descriptor)
+    assert number == 4
 
 
 def test_a_file_whose_server_has_died_gives_no_loop_device(tmp_path: Path) -> None:

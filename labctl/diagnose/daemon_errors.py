@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import json
 import re
-import textwrap
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
+from labctl.base.log_quotation import quote_log
 from labctl.base.text import Joined, Text
 from labctl.diagnose.checks.failed_actions import FailureCause
 from labctl.diagnose.incidents.masking import PasswordMask
@@ -16,7 +16,7 @@ from labctl.pacemaker.logs.messages import unknown_error
 from labctl.pacemaker.logs.severity import names_cause, names_failure
 
 SECONDS = 10.0
-MAX_LINES, MAX_ERRORS, MAX_QUOTED = 2000, 2, 300
+MAX_LINES, MAX_ERRORS = 2000, 2
 RECENT_SECONDS, PAUSE_SECONDS = 60, 300
 EXIT = re.compile(r"\bexit(?:ed|ing) with status")
 JOURNAL = (
@@ -141,6 +141,5 @@ def _overlap(first: str, second: str) -> bool:
 
 def _quotation(repeats: Sequence[UnitMessage], mask: PasswordMask) -> str:
     last = repeats[-1]
-    masked = mask(unknown_error(last.program, last.message).words)
-    words = textwrap.shorten(masked, MAX_QUOTED, placeholder=" …", break_on_hyphens=False).rstrip(".")
+    words = quote_log(mask(unknown_error(last.program, last.message).words))
     return Text("{words} ({count} times)", words=words, count=len(repeats)) if len(repeats) > 1 else words

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import math
 import re
-import textwrap
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
+from labctl.base.log_quotation import quote_log
 from labctl.base.text import Text
 from labctl.diagnose.checks.failed_actions import FailureCause
 from labctl.diagnose.incidents.masking import PasswordMask
@@ -23,7 +23,7 @@ from labctl.pacemaker.status import ActionFailure
 SECONDS = 10.0
 LOG_DELAY_SECONDS = 2  # the status has whole seconds, and Pacemaker logs an agent's output after its end
 START_SECONDS = 90  # DefaultTimeoutStartSec in systemd-system.conf(5)
-MAX_LINES, MAX_QUOTED = 1000, 300
+MAX_LINES = 1000
 JOURNAL = ("journalctl", "--no-pager", "--quiet", "--output=short-unix", f"--lines={MAX_LINES}")
 AGENT_MESSAGE_CODES = ("agent-error", "agent-output")
 # mount(8) lists these guesses whenever the kernel says EINVAL. They would invite another mkfs.
@@ -61,8 +61,7 @@ def logged_cause(
     command = _command_showing(best, resource, unit)
     if best is None:
         return FailureCause("", machine, command)
-    masked = PasswordMask(configuration)(best.words)
-    words = textwrap.shorten(masked, MAX_QUOTED, placeholder=" …", break_on_hyphens=False).rstrip(".")
+    words = quote_log(PasswordMask(configuration)(best.words))
     if unit:
         text = Text("{subject} on {node} reported: {words}", subject=best.program, node=machine, words=words)
     else:

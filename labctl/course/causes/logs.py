@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import re
-import textwrap
 from collections.abc import Iterator, Sequence
 
+from labctl.base.log_quotation import quote_log
 from labctl.base.text import MappedText, Text, printable
 from labctl.course.causes.evidence import CheckEvidence, FailedCheck, Lead
 from labctl.course.causes.shown import ClusterReport
@@ -62,7 +62,7 @@ def _quote_most_telling(errors: Sequence[tuple[str, LogLine]]) -> ClusterReport:
     """Quote the most telling of these lines, each of which comes with its node."""
     node, line = max(errors, key=lambda error: weight(error[1].message))
     message = unknown_error(line.program, line.message).words  # without the prefixes of the log's format
-    quoted = textwrap.shorten(message, MAX_QUOTED, placeholder=" …", break_on_hyphens=False).rstrip(".")
+    quoted = quote_log(message, MAX_QUOTED)
     text = Text("{program} on {node} logged: {line}", program=line.program, node=node, line=quoted)
     command = in_node(node, "journalctl", "-t", line.program, "-n", "20")
     return ClusterReport([MappedText(text, printable)], command)

@@ -45,6 +45,7 @@ def quoted(*entries):
             id="cause-first",
         ),
         pytest.param([STARTING, "bad password=hunter2"], "bad password=REMOVED", id="password"),
+        pytest.param([STARTING, "bad \x07\x9b2J key"], r"bad \x07\x9b2J key", id="control-characters"),
         pytest.param([STARTING, None, [255]], None, id="no-text"),
     ],
 )

@@ -212,8 +212,9 @@ def change(paths: LabPaths, how: Callable[[CourseProgress], CourseProgress], stu
 
         def apply(record: StudentRecord) -> StudentRecord:
             nonlocal changed
-            # The second call starts the clock of an attempt that `how` has opened.
-            changed = how(_joined(state, record, name).with_current(timed)).with_current(timed)
+            # `how` needs the attempt's time so far, e.g. for a pass, and may end it or open another one.
+            up_to_date = _joined(state, record, name).with_current(timed)
+            changed = how(up_to_date).with_current(timed)  # starts the clock of a new attempt
             return record.model_copy(update={"attempts": changed.attempts, "cases": changed.cases})
 
         students.change(name, apply)
@@ -335,12 +336,9 @@ def _without_replaced_attempts(view: CourseProgress) -> CourseProgress:
     attempts = []
     follows_current = False
     for attempt in view.attempts:
-        if attempt is current:
-            follows_current = True
-        elif attempt.lab == view.lab and not attempt.ended:
-            is_unused = attempt.updated == attempt.started
-            if follows_current and is_unused:
-                continue
-            attempt = attempt.left()  # noqa: PLW2901
-        attempts.append(attempt)
+        is_replaced = attempt is not current and attempt.lab == view.lab and not attempt.ended
+        is_undone = is_replaced and follows_current and attempt.updated == attempt.started
+        if not is_undone:
+            attempts.append(attempt.left() if is_replaced else attempt)
+        follows_current |= attempt is current
     return view.model_copy(update={"attempts": tuple(attempts)})

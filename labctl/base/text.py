@@ -176,6 +176,14 @@ def listed(names: Sequence[str], most: int = 5) -> str:
     return Text("{names} and {count} more", names=", ".join(names[:most]), count=len(names) - most)
 
 
+def abridged(items: Sequence[str], most: int | None) -> list[str]:
+    """The first items, and then the number of the others, if any. most: None for all."""
+    shown = list(items[:most])
+    if omitted := len(items) - len(shown):
+        shown.append(Text("and {count} more", count=omitted))
+    return shown
+
+
 def without_colours(text: str) -> str:
     """Without a terminal's escape sequences (ECMA-48, 5.3 and 5.4)."""
     return SEQUENCE.sub("", text)

@@ -15,7 +15,7 @@ from labctl.api.audits.audit_result import (
     ServicePrediction,
     ServiceSummary,
 )
-from labctl.base.text import Joined, Text, listed
+from labctl.base.text import Joined, Text, abridged, listed
 from labctl.diagnose.audit.rules.exclusive import HELD_TWICE
 
 TWIN_SETUP = ("labctl import", "labctl up")
@@ -198,11 +198,7 @@ def _further_failures(finding: AuditFinding, most: int) -> str:
 
 def _first_clauses(clauses: Sequence[str], most: int | None) -> str:
     """Join the first `most` distinct clauses, or all if it is None, and say how many are left out."""
-    distinct = list(dict.fromkeys(clauses))
-    shown = distinct[:most]
-    if len(shown) < len(distinct):
-        shown.append(Text("and {count} more", count=len(distinct) - len(shown)))
-    return Joined("; ", shown)
+    return Joined("; ", abridged(list(dict.fromkeys(clauses)), most))
 
 
 def advice(finding: AuditFinding) -> str:

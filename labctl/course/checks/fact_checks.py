@@ -9,7 +9,7 @@ from xml.etree import ElementTree as ET
 
 from labctl.base.errors import LabError
 from labctl.base.paths import for_lab
-from labctl.base.text import Joined, Text
+from labctl.base.text import Joined, Text, abridged
 from labctl.base.threads import SharedResults
 from labctl.course.attempt_notes import Guarantee
 from labctl.course.files.base_check import BaseCheck
@@ -102,9 +102,7 @@ def check_result(
     # The hint is the check's command for examining the failure (`look`), or `up` if the node is off.
     look_command = check.look.replace("{node}", node or observed.targets(check)[0])
     hint = for_lab(observed.lab.name, "labctl up" if _is_off(observed, node) else look_command)
-    shown = problems[:MAX_PROBLEMS]
-    if omitted := len(problems) - len(shown):
-        shown.append(Text("and {count} more", count=omitted))
+    shown = abridged(problems, MAX_PROBLEMS)
     return PointResult(
         check.id,
         node,

@@ -11,7 +11,7 @@ from collections.abc import Callable, Sequence
 from labctl.base.deadline import Deadline, poll_interval, scaled
 from labctl.base.errors import TimedOut
 from labctl.base.host_names import short
-from labctl.base.text import Joined, ProgressCallback, Text
+from labctl.base.text import Joined, ProgressCallback, Text, abridged
 from labctl.base.wait import wait_until
 from labctl.course.checks.fact_checks import ExerciseFacts
 from labctl.course.checks.observe import observe
@@ -205,10 +205,9 @@ def why_unsettled(observed: ExerciseFacts, wrong: Sequence[Check], *, out: Seque
     if booting := still_booting(observed):
         return Text("{node} is still booting", node=", ".join(booting))
     if pending := _pending_work(observed, out):
-        shown = pending[:MAX_PENDING]
-        if omitted := len(pending) - len(shown):
-            shown.append(Text("and {count} more", count=omitted))
-        return Text("the cluster is still busy ({pending})", pending=Joined("; ", shown))
+        return Text(
+            "the cluster is still busy ({pending})", pending=Joined("; ", abridged(pending, MAX_PENDING))
+        )
     return Text("chronyd has just started") if _is_synchronising(observed, wrong) else ""
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
-from labctl.base.text import Text
+from labctl.base.text import Text, abridged
 from labctl.base.times import epoch, timestamp
 from labctl.course.checks import findings
 from labctl.course.checks.fact_checks import PointResult
@@ -45,14 +45,11 @@ def losses(paper: Exam, results: Sequence[PointResult]) -> Iterator[CheckLoss]:
             if check.id in task.at_boot:
                 expected = Text("After the reboot: {expected}", expected=expected)
             reasons = findings.merged(unpassed) or [NOT_CHECKED]
-            shown = reasons[:MAX_FINDINGS]
-            if omitted := len(reasons) - len(shown):
-                shown.append(Text("and {count} more", count=omitted))
             yield CheckLoss(
                 check=check.id,
                 points=points,
                 expected=StoredText.of(expected),
-                found=tuple(map(StoredText.of, shown)),
+                found=tuple(map(StoredText.of, abridged(reasons, MAX_FINDINGS))),
             )
 
 

@@ -6,7 +6,7 @@ import shlex
 from collections.abc import Sequence
 
 from labctl.base.paths import lab_flag
-from labctl.base.text import Joined, Text
+from labctl.base.text import Joined, Text, abridged
 from labctl.trials.drills.outcome import DrillOutcome
 from labctl.trials.drills.rounds import Round
 
@@ -24,8 +24,7 @@ def abbreviated(items: Sequence[str]) -> str:
 
 
 def truncated(items: Sequence[str]) -> list[str]:
-    more = [Text("and {count} more", count=len(items) - SHOWN)] if len(items) > SHOWN else []
-    return [*items[:SHOWN], *more]
+    return abridged(items, SHOWN)
 
 
 def why_command(outcome: DrillOutcome) -> str:

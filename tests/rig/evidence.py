@@ -27,6 +27,7 @@ from labctl.base.paths import LabPaths
 from labctl.base.run import RunResult
 from labctl.base.threads import SharedResults
 from labctl.base.wait import wait_until
+from labctl.course.checks.problem import PROBLEM
 from labctl.diagnose.checks.partitions import partitions
 from labctl.diagnose.checks.roster import rosters
 from labctl.diagnose.ranking import RankedProblem
@@ -115,7 +116,10 @@ class EvidenceNode:
 
 
 def _key(argv: tuple[str, ...], stdin: str | None) -> str:
-    """A probe is known by the kind of its request, so that a change of its source keeps the recordings."""
+    """A change of labctl's own scripts keeps the recordings.
+
+    A probe is known by the kind of its request, and a check by its command without the shell prelude.
+    """
     if argv[-1] == scripts.source("probe.py"):
         request = json.loads(stdin or "")
         return " ".join(
@@ -123,7 +127,8 @@ def _key(argv: tuple[str, ...], stdin: str | None) -> str:
         )
     if argv[-1] == scripts.source("student_work.py"):
         return STUDENT_WORK
-    return hashlib.sha256(json.dumps([argv, stdin]).encode()).hexdigest()[:16]
+    command = [word.removeprefix(PROBLEM) for word in argv]
+    return hashlib.sha256(json.dumps([command, stdin]).encode()).hexdigest()[:16]
 
 
 @contextlib.contextmanager

@@ -102,6 +102,7 @@ class ReasonFinder:
         windows: where and when to look, for each incident.  devices: the fence devices.
         """
         self._index, self._devices = index, devices
+        self._primitives = set(map(resource_of, index.all(events.OperationSucceeded)))
         self._candidates_by_incident: dict[IncidentDraft, list[StepReason]] = {}
         self._proven_symptoms: set[SymptomRecord] = set()
         self.explained: set[SymptomRecord] = set()  # the symptoms that belong to some incident
@@ -249,7 +250,7 @@ class ReasonFinder:
         symptom, step = record.event, window.step
         resource = resource_of(step.record)  # empty if the step is about a node
         if symptom.code in BAN_CODES:
-            return _is_ban_of_step(record, window)
+            return _is_ban_of_step(record, window, self._primitives)
         if not _is_on_window_nodes(record, window):
             return False
         if symptom.code == "no-fence-device":
@@ -344,22 +345,24 @@ def _is_on_window_nodes(record: SymptomRecord, window: FaultWindow) -> bool:
     return not node or node in window.nodes
 
 
-def _is_ban_of_step(ban: SymptomRecord, window: FaultWindow) -> bool:
-    """Whether a ban is about a resource and a node of the window's step."""
-    step = window.step
+def _is_ban_of_step(ban: SymptomRecord, window: FaultWindow, primitives: Collection[str]) -> bool:
+    """Whether a ban is about a resource and a node of the window's step. primitives: those in the logs."""
+    step, banned = window.step, resource_of(ban)
+
+    def is_banned(resource: str) -> bool:
+        return banned == resource or (banned not in primitives and _may_be_clone_of(banned, resource))
+
     if isinstance(step.event, events.ActionPlanned):
         # Such a step begins its incident, and stands for all actions of the incident's first plan.
         actions = step.incident.plans[0].disruptions
-        return any(
-            _names_resource(ban, action.resource) and action.node == node_of(ban) for action in actions
-        )
+        return any(is_banned(action.resource) and action.node == node_of(ban) for action in actions)
     resource = resource_of(step.record)
-    return _is_on_window_nodes(ban, window) and bool(resource) and _names_resource(ban, resource)
+    return _is_on_window_nodes(ban, window) and bool(resource) and is_banned(resource)
 
 
-def _names_resource(ban: SymptomRecord, resource: str) -> bool:
-    """Whether a ban names a resource, or what may be its clone: db-clone or ms_db for db, but not db2."""
-    return re.search(rf"(?<![A-Za-z0-9]){re.escape(resource)}(?![A-Za-z0-9])", ban.event.resource) is not None
+def _may_be_clone_of(name: str, resource: str) -> bool:
+    """Whether a name contains that of a resource as a word: db-clone or ms_db for db, but not db2."""
+    return re.search(rf"(?<![A-Za-z0-9]){re.escape(resource)}(?![A-Za-z0-9])", name) is not None
 
 
 def _quotes_any(reason: StepReason, others: Sequence[StepReason]) -> bool:

@@ -122,6 +122,13 @@ def test_a_ban_explains_only_a_move_of_its_own_resource(answer, banned, is_reaso
     assert ("migration-threshold" in [reason.code for reason in incident.reasons]) == is_reason
 
 
+def test_the_ban_of_another_primitive_with_a_similar_name_is_unrelated(answer):
+    started = (-600, "a", result("start", "db-backup", "a"))
+    ban = "s: db-backup cannot run on a due to reaching migration threshold"
+    [incident] = answer(started, (0, "a", ban, "s: Actions: Move db ( a -> b )", transition(1))).incidents
+    assert incident.reasons == []
+
+
 def test_a_start_in_two_logs_is_listed_once(answer):
     [incident] = answer(FAILED, (3, "b", result("start", "db", "b")), (20, "a", CONFIRMED)).incidents
     assert [(step.kind, step.time[17:19]) for step in incident.consequences] == [("started", "03")]

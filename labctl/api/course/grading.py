@@ -20,6 +20,7 @@ from labctl.course.checks.scheduler_checks import ineffective_constraints_on
 from labctl.course.files.exercise import Exercise
 from labctl.course.grade import grade
 from labctl.course.records import progress
+from labctl.course.records import student as students
 from labctl.course.records.attempts import ExerciseAttempt
 from labctl.course.records.progress import CourseProgress
 from labctl.diagnose.checks.result import CheckStatus, after_internal_failure, not_judged
@@ -39,7 +40,8 @@ def preview(lab: LabHandle, exercise: Exercise) -> Grade:
     course_progress = load_record(lab)
     require_active(lab, course_progress, exercise)
     _remember_solved_checks(lab, exercise, checks)
-    attempt = course_progress.current
+    # The record may be in another directory, as that of a test's lab is. An open page must not create one.
+    attempt = course_progress.current if students.exists(course_progress.student) else None
     # Write the record only if it changes, and not if the exercise was restarted meanwhile.
     if attempt and attempt.started == started and _with_results(attempt, checks) != attempt:
         _change_attempt(lab, exercise, started, lambda latest: _with_results(latest, checks))

@@ -235,7 +235,7 @@ def keep_time(paths: LabPaths, student: str = "", *, ends: bool = False) -> None
         state = of_lab(paths)
         name = student or state.owner
         # The record may be in another directory, as that of a test's lab is.
-        if state.format == FORMAT and name and students.path_of(name).exists():
+        if state.format == FORMAT and name and students.exists(name):
             change(paths, lambda known: known.with_current(ExerciseAttempt.left) if ends else known, name)
     except (LabError, OSError) as error:
         log.info("cannot record the running time of lab %s: %s", paths.lab, error)

@@ -241,6 +241,10 @@ def load(name: str) -> StudentRecord:
     return stored or StudentRecord(student=name)
 
 
+def exists(name: str) -> bool:
+    return path_of(name).exists()
+
+
 def standing_of(name: str) -> Standing:
     """Return where a student is in the course, usually without reading their attempts. Raises BadFile."""
     if cached := standing.cached(path_of(name)):

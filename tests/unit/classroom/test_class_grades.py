@@ -10,6 +10,7 @@ from labctl.api.up import set_defaults
 from labctl.base import files
 from labctl.base.context import current
 from labctl.base.errors import OK, ActionFailed
+from labctl.base.paths import students_root
 from labctl.base.stored_file import StoredFile
 from labctl.classroom import grades, labs
 from labctl.classroom.last_grading import grade_open_exercise
@@ -145,6 +146,13 @@ def test_the_table_tells_ready_from_unopened(course, engine):  # noqa: F811
     course.check()
     course.preview()
     assert (row().progress, row().passed) == ("passed", True)
+
+
+def test_a_live_grading_creates_no_record_of_a_student_who_has_it_elsewhere(course, tmp_path):
+    """As in the lab of `exercise test`, for which somebody has opened the page."""
+    course.with_context(students_dir=tmp_path / "elsewhere").start(NAME)
+    assert not course.preview().ok
+    assert not list(students_root().glob("*.json"))
 
 
 @pytest.mark.parametrize("target", [NAME, "extra"])

@@ -216,8 +216,6 @@ def _kind_and_options(exercise: Exercise, lab: LabSpec) -> tuple[str, dict[str, 
     """
     kinds = []
     options: dict[str, str | int] = {}
-    fitted = sizes.fitted(exercise, lab)  # the exercise's smallest version, if the lab lacks some nodes
-    usage = _usage_of(fitted)
     scenario = scenario_of(exercise)  # a predefined layout of machines, such as "qdevice"; or ""
     if needs_vms(exercise):
         kinds.append("vm")
@@ -233,8 +231,11 @@ def _kind_and_options(exercise: Exercise, lab: LabSpec) -> tuple[str, dict[str, 
         options |= VM_OPTIONS if lab.has_vms else {"storage": "userspace"}
     if scenario:
         kinds.append(scenario)
-        options["scenario"] = scenario
-    elif _missing_nodes(usage, lab) or _missing_cluster(fitted, usage, lab):
+        return kinds[0], options | {"scenario": scenario}
+
+    fitted = sizes.fitted(exercise, lab)  # the exercise's smallest version, if the lab lacks some nodes
+    usage = _usage_of(fitted)
+    if _missing_nodes(usage, lab) or _missing_cluster(fitted, usage, lab):
         count = _required_node_count(exercise)
         kinds.append(f"nodes-{count}")
         options["nodes"] = count

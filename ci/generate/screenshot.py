@@ -55,6 +55,8 @@ def photograph(tab: Tab) -> None:
 
 
 def main() -> None:
+    if not subprocess.run(["fc-list", ":lang=ko"], capture_output=True, check=True, timeout=60).stdout:
+        raise SystemExit("screenshot: no Korean font is installed; install one, e.g. fonts-noto-cjk")
     os.environ["LABCTL_STUDENT"] = STUDENT
     lab = Lab(LAB)
     if lab.exists:

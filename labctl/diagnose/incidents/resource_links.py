@@ -105,7 +105,7 @@ class ResourceLinker:
         # After a shutdown or a fencing, a node is only asked to stop; any other failure there is a new fault.
         may_follow_node_fault = operation in ("stop", "demote") or not (node.shutdown or node.fenced)
         if link is None and may_follow_node_fault:
-            # A node that is asked to start a resource has got over its restart.
+            # A node that is asked to start a resource has recovered from its restart.
             is_back = operation == "start" and node.crash and isinstance(node.crash.event, events.NodeStarted)
             link = node.link_to_absence(at) or (None if is_back else node.link_to_crash(at))
         step = self._graph.add(record, link, is_trigger=True)

@@ -29,7 +29,7 @@ def partial_scope(index: RecordIndex) -> str:
 def _has_only_grown(index: RecordIndex) -> bool:
     """Whether each new ring has added nodes, and no node is listed as alone in the end.
 
-    A ring that forms anew with the same members follows a lost token.
+    A new ring with the same members follows a lost token.
     """
     rings = [record.event for record in index.all(events.RingFormed)]
     members_by_host = {record.host: record.event.ids for record in index.all(events.MembersListed)}

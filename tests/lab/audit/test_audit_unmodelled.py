@@ -68,7 +68,9 @@ def test_feeds_that_are_cycled_in_turn_are_no_reliable_fencing(audit):
     assert (services(sound, "survives"), services(cycled, "uncertain")) == ({"web"}, {"web"})
     [finding] = [finding for finding in cycled.findings if finding.severity != "info"]
     assert (finding.id, finding.subjects, finding.lowers_verdict) == (NOT_MODELLED, ["left", "right"], True)
-    assert "recovers" not in {service.outcome for one in cycled.scenarios for service in one.services}
+    assert "recovers" not in {
+        service.outcome for scenario in cycled.scenarios for service in scenario.services
+    }
 
 
 def nightly_ban():
@@ -174,9 +176,9 @@ def test_a_device_that_two_groups_mount_puts_both_at_risk_in_every_scenario(audi
     assert (result.ok, severities(result, HELD_TWICE)) == (False, ["error"])
     verdicts = [services(result, verdict) for verdict in ("at-risk", "uncertain", "survives")]
     assert verdicts == [{"store", "bills"}, {"front"}, {"other"}]
-    assert {part.outcome for one in result.scenarios for part in one.services if part.id == "bills"} == {
-        "at-risk"
-    }
+    assert {
+        part.outcome for scenario in result.scenarios for part in scenario.services if part.id == "bills"
+    } == {"at-risk"}
 
 
 HOLDERS = {

@@ -131,7 +131,7 @@ def test_a_service_that_cannot_fail_over_fails_its_drill_and_stays_down(lab, sho
     assert steps["wait"] > 0
 
 
-def test_the_timeline_begins_anew_after_a_restore(lab, shop):
+def test_the_timeline_starts_again_after_a_restore(lab, shop):
     tab = shop.tab
     lab.create_snapshot("shop")
     lab.inject_fault("power-off", shop.first)

@@ -77,7 +77,7 @@ def test_the_move_back_leaves_the_failover_in_its_place(server, tab):
     expect(figure).to_have_attribute("data-outcome", "failover")
     expect(figure).to_be_in_viewport(ratio=1)
     shown = tab.page.locator("[data-failover]:visible")
-    assert [each.get_attribute("data-outage") for each in shown.all()] == ["12.1", "1.8"]
+    assert [failover.get_attribute("data-outage") for failover in shown.all()] == ["12.1", "1.8"]
     shown_steps(shown.last)
 
 

@@ -298,20 +298,20 @@ class World:
     def compare_students_views(self):
         course, entry = self.course, self.open
         listed = [
-            (one.exercise, one.result, one.seconds, one.hints, one.solved)
-            for one in course.attempts().attempts
+            (tried.exercise, tried.result, tried.seconds, tried.hints, tried.solved)
+            for tried in course.attempts().attempts
         ]
         assert listed == [
-            (one.exercise, "passed", *one.passed)
-            if one.passed
+            (tried.exercise, "passed", *tried.passed)
+            if tried.passed
             else (
-                one.exercise,
-                "open" if one is entry else "unfinished",
-                one.seconds,
-                one.hints,
-                one.solution,
+                tried.exercise,
+                "open" if tried is entry else "unfinished",
+                tried.seconds,
+                tried.hints,
+                tried.solution,
             )
-            for one in self.tries
+            for tried in self.tries
         ]
         export = course.progress()
         infos = {info.id: info for info in course.exercises().exercises}
@@ -328,7 +328,7 @@ class World:
             assert (results[name] == "passed") == is_done
             assert bool(info.repeating) == (is_done and is_open and not entry.passed)
             assert bool(info.saved) == (self.offer(name) is not None and not is_open)
-            assert record.checks == sum(one.checks for one in self.tries if one.exercise == name)
+            assert record.checks == sum(tried.checks for tried in self.tries if tried.exercise == name)
         state, check = attempt_state(self.lab), last_check.load(self.lab)
         assert (state.active, state.passed) == (entry and entry.exercise, bool(entry and entry.passed))
         assert (check and check.done) == (entry and entry.last_check)
@@ -364,9 +364,9 @@ class World:
             self.assigned and int(self.assigned in done)
         )
         if entry:
-            same = [one for one in self.tries if one.exercise == entry.exercise]
+            same = [tried for tried in self.tries if tried.exercise == entry.exercise]
             assert (row.passed, row.hints, row.solved) == (bool(entry.passed), entry.hints, entry.solution)
-            assert (row.attempts, row.all_hints) == (len(same), sum(one.own_hints for one in same))
+            assert (row.attempts, row.all_hints) == (len(same), sum(tried.own_hints for tried in same))
             failing = [] if entry.passed or entry.failing is None else [entry.seconds - entry.failing]
             assert [check.seconds for check in row.failing] == failing
             assert row.needs_help == (self.process > 0 and sum(failing) > grades.NEEDS_HELP_SECONDS)
@@ -374,8 +374,8 @@ class World:
             self.in_exam or bool(entry and not entry.passed)
         )
         [graded] = grades.report(current(), "class").students
-        solved = {one.exercise for one in self.tries if one.own_solution}
-        hints = sum(one.own_hints for one in self.tries)
+        solved = {tried.exercise for tried in self.tries if tried.own_solution}
+        hints = sum(tried.own_hints for tried in self.tries)
         assert (graded.done, graded.hints, set(graded.solved)) == (len(done), hints, solved)
         record = student.load("x")
         assert students.standing(current(), "x") == standing.of(record.attempts, record.exams)

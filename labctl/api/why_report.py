@@ -15,7 +15,7 @@ from labctl.base.context import Context
 from labctl.base.errors import BadFile, unknown
 from labctl.base.not_judged import NotJudged
 from labctl.base.text import Text, listed, printable
-from labctl.diagnose.incidents.caveats import LEFT_OUT
+from labctl.diagnose.incidents.caveats import not_read_in_full
 from labctl.diagnose.incidents.inputs import ClusterFiles, NamedInput
 from labctl.diagnose.incidents.review import IncidentReview, review
 from labctl.diagnose.incidents.symptoms import UNKNOWN_ERRORS
@@ -134,12 +134,8 @@ def _not_judged(result: IncidentReview, gaps: Sequence[MissingFile]) -> NotJudge
         return _not_understood(result.logs.files)
     if result.unaccounted:
         return result.unaccounted
-    if damaged := [gap.file for gap in gaps if gap.code in ("report.unreadable", "report.truncated")]:
-        message = Text(
-            "Not judged: no fault was found, but these files were not read in full: {names}.",
-            names=listed([Path(file).name for file in damaged], most=3),
-        )
-        return NotJudged(code=LEFT_OUT, message=message, fix=COLLECT_REPORT)
+    if damaged := [gap.file for gap in gaps if gap.is_damaged]:
+        return not_read_in_full(damaged, fix=COLLECT_REPORT)
     return None
 
 

@@ -25,6 +25,11 @@ class MissingFile(Result):
     node: str
     file: str
 
+    @property
+    def is_damaged(self) -> bool:
+        """Whether the file exists, but could not be read in full."""
+        return self.code in ("report.unreadable", "report.truncated")
+
     @classmethod
     def of(cls, code: str, message: str, node: str = "", file: str = "") -> Self:
         return cls(code=code, message=message, node=node, file=file)

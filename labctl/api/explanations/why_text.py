@@ -381,7 +381,7 @@ def _rules_out_incident(overview: Overview) -> bool:
 
 def _has_unread_input(overview: Overview) -> bool:
     """Whether lines are left over, or a file was not read in full."""
-    is_damaged = any(gap.code in ("report.unreadable", "report.truncated") for gap in overview.missing)
+    is_damaged = any(gap.is_damaged for gap in overview.missing)
     return bool(overview.left_out) or is_damaged or any(log.cut for log in overview.files)
 
 

@@ -16,6 +16,7 @@ from labctl.cli.output import console
 from labctl.cli.parsing.help import add
 from labctl.cli.parsing.options import (
     FamilyOption,
+    HtmlOption,
     JsonOption,
     JunitOption,
     LabOption,
@@ -39,7 +40,6 @@ AGAINST = typer.Option("--against", metavar="FILE", help="Report only what has c
 AGAINST_COROSYNC = typer.Option(
     "--against-corosync-conf", metavar="FILE", help="The corosync.conf of --against, if it differs."
 )
-HTML = typer.Option("--html", metavar="FILE", help="Also write the results as an HTML page.")
 CLUSTER = typer.Option("--cluster", metavar="NAME", help="The cluster to audit, in a lab that has several.")
 VERBOSE = typer.Option("--verbose", "-v", help="Also show the outcome of each failure, and all commands.")
 FIXED = typer.Option("--fixed-cib", metavar="FILE", help="Also write the CIB with all verified fixes.")
@@ -66,7 +66,7 @@ def audit(
     against: Annotated[Path | None, AGAINST] = None,
     against_corosync_conf: Annotated[Path | None, AGAINST_COROSYNC] = None,
     junit: JunitOption = None,
-    html: Annotated[Path | None, HTML] = None,
+    html: HtmlOption = None,
     fixed_cib: Annotated[Path | None, FIXED] = None,
     no_proofs: Annotated[bool, NO_PROOFS] = False,
     agents: Annotated[list[Path] | None, AGENTS] = None,

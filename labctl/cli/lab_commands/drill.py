@@ -18,6 +18,7 @@ from labctl.cli.output import console
 from labctl.cli.parsing.help import add, add_group
 from labctl.cli.parsing.options import (
     CollectOption,
+    HtmlOption,
     JsonOption,
     JunitOption,
     LabOption,
@@ -77,9 +78,6 @@ RejoinOption = Annotated[
 MaxOutageOption = Annotated[
     float | None,
     typer.Option("--max-outage", metavar="SECONDS", min=0.1, help="Fail if an outage is longer."),
-]
-HtmlOption = Annotated[
-    Path | None, typer.Option("--html", metavar="FILE", help="Also write the results as an HTML page.")
 ]
 EvidenceOption = Annotated[
     Path | None,

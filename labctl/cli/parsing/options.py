@@ -60,6 +60,9 @@ JsonOption = Annotated[bool, typer.Option("--json", help="Print the result as JS
 JunitOption = Annotated[
     Path | None, typer.Option("--junit", metavar="FILE", help="Also write the results as JUnit XML.")
 ]
+HtmlOption = Annotated[
+    Path | None, typer.Option("--html", metavar="FILE", help="Also write the results as an HTML page.")
+]
 CollectOption = Annotated[
     list[str] | None,
     typer.Option(

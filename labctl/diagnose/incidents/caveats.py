@@ -46,18 +46,24 @@ def unaccounted(logs: MergedLogs, left_out: Sequence[Evidence]) -> NotJudged | N
         fix = Text('Judge the lines under "Not understood" yourself; they may report a fault.')
         return NotJudged(code=LEFT_OUT, message=message, fix=fix)
     if logs.is_cut:
-        message = Text(
-            "Not judged: no fault was found, but these files were not read in full: {names}.",
-            names=_cut_files(logs),
-        )
         fix = Text("Pass the logs of a shorter period to `labctl why --report FILE`.")
-        return NotJudged(code=LEFT_OUT, message=message, fix=fix)
+        return not_read_in_full(_cut_files(logs), fix=fix)
     return None
 
 
-def _cut_files(logs: MergedLogs) -> str:
-    """Name the files of which a limit has cut off a part."""
-    return listed([PurePosixPath(log.file).name for log in logs.files if log.is_partial], most=3)
+def not_read_in_full(files: Sequence[str], *, fix: str) -> NotJudged:
+    message = Text(
+        "Not judged: no fault was found, but these files were not read in full: {names}.", names=_names(files)
+    )
+    return NotJudged(code=LEFT_OUT, message=message, fix=fix)
+
+
+def _cut_files(logs: MergedLogs) -> list[str]:
+    return [log.file for log in logs.files if log.is_partial]
+
+
+def _names(files: Sequence[str]) -> str:
+    return listed([PurePosixPath(file).name for file in files], most=3)
 
 
 def clock_notes(logs: MergedLogs) -> Iterator[str]:
@@ -90,7 +96,7 @@ def limit_notes(logs: MergedLogs, incident_count: int, fault_count: int) -> Iter
             total=fault_count,
         )
     if logs.is_cut:
-        yield Text("A limit has cut off a part of {names}.", names=_cut_files(logs))
+        yield Text("A limit has cut off a part of {names}.", names=_names(_cut_files(logs)))
     if incident_count > MAX_INCIDENTS:
         yield Text(
             "Only {count} of {total} incidents are listed: the newest, and faults before planned changes.",

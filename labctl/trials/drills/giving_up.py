@@ -11,7 +11,7 @@ from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import LabError
 from labctl.base.threads import in_parallel
 from labctl.pacemaker.cib.configuration import CibConfiguration
-from labctl.pacemaker.cib.elements import milliseconds
+from labctl.pacemaker.fencer import seconds
 from labctl.pacemaker.idle import dc_stays_idle
 from labctl.trials.drills.members import Members
 from labctl.trials.drills.trace import TracedView
@@ -40,26 +40,22 @@ class IdleDelays:
 
 def idle_delays(cib: CibConfiguration) -> IdleDelays:
     promotion = [
-        _seconds(operation.get("interval")) * MONITORS_TO_PROMOTE.get(cib.agent(primitive).type, 1)
+        seconds(operation.get("interval")) * MONITORS_TO_PROMOTE.get(cib.agent(primitive).type, 1)
         for primitive in cib.primitives()
         if any(map(cib.is_promotable, cib.lineage(primitive)))
         for operation in cib.operations(primitive)
     ]
-    retry = [_seconds(cib.meta(primitive).get("failure-timeout")) for primitive in cib.primitives()]
+    retry = [seconds(cib.meta(primitive).get("failure-timeout")) for primitive in cib.primitives()]
     dampening = [
-        _seconds(cib.parameters(primitive).get("dampen", PING_DAMPEN))
+        seconds(cib.parameters(primitive).get("dampen", PING_DAMPEN))
         for primitive in cib.primitives()
         if cib.agent(primitive).type == "ping"
     ]
     return IdleDelays(
-        transition=_seconds(cib.properties().get("transition-delay")) + max(dampening, default=0.0),
+        transition=seconds(cib.properties().get("transition-delay")) + max(dampening, default=0.0),
         promotion=min(max(promotion, default=0.0), MAX_DELAY_SECONDS),
-        retry=max((seconds for seconds in retry if seconds <= MAX_DELAY_SECONDS), default=0.0),
+        retry=max((timeout for timeout in retry if timeout <= MAX_DELAY_SECONDS), default=0.0),
     )
-
-
-def _seconds(duration: str | None) -> float:
-    return (milliseconds(duration or "0") or 0) / 1000
 
 
 class IdleDetector:

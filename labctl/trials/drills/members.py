@@ -166,12 +166,10 @@ class Members:
         """
         left = list(nodes)
 
-        def attempt(node: str) -> bool:
-            return self._succeeds(node, argv)
-
         def all_done() -> bool:  # a single wait for all nodes
             on_poll()
-            left[:] = [node for node, done in zip(left, in_parallel(attempt, left), strict=True) if not done]
+            results = in_parallel(lambda node: self._succeeds(node, argv), left)
+            left[:] = [node for node, done in zip(left, results, strict=True) if not done]
             return not left
 
         deadline = Deadline(timeout, self.engine)

@@ -130,7 +130,7 @@ def _causes(error: BaseException) -> list[BaseException]:
 
 
 def _close_unconnected_socket(error: BaseException) -> None:
-    """Close the socket whose connect() has raised this error. podman-py does not (its api/uds.py)."""
+    """Close the socket whose connect() has raised this error. podman-py's UDSConnection does not."""
     for frame, _ in traceback.walk_tb(error.__traceback__):
         if isinstance(owner := frame.f_locals.get("self"), socket.socket):
             owner.close()

@@ -139,7 +139,7 @@ def main(request: Mapping[str, Any]) -> None:
     stream, began = StateStream(request), time.time()
     past = (*JOURNAL, f"--since=-{request['history']:.0f}s", f"--lines={15 * MAX_JOURNAL_LINES}")
     history = probe.run_all({"past": past}, request["pace"])
-    with contextlib.suppress(BrokenPipeError):
+    with contextlib.suppress(ConnectionError):  # the host has gone; with unread reports, that is a reset
         stream.send_journal(history["past"]["out"].splitlines())
         stream.send_state()
         # The host drops the lines that it gets twice.

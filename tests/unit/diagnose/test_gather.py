@@ -168,5 +168,6 @@ def test_explaining_resources_contacts_no_disk_bmc_or_other_node(lab: LabSpec) -
     engine = answers()
     gather(engine, lab, ["node1"], timeout=8, since=60, resources_only=True)
     [asked] = requests_of(engine)
-    assert set(script.commands(asked)) == {"cmap", "crm_mon", "cib", "controller", "journal", "scores"}
+    local_tools = {"cmap", "crm_mon", "cib", "controller", "listeners", "journal", "scores"}
+    assert set(script.commands(asked)) == local_tools
     assert not asked["ping"] + asked["names"] + asked["pcsd"]

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import json
 import os
+import socket
+import subprocess
 import sys
 import threading
 from pathlib import Path
@@ -62,11 +64,16 @@ def tools(tmp_path):
     return tmp_path
 
 
-def output_of(argv, tools, stdin=None):
-    """The JSON lines of a guest script that has no programs but the stand-ins."""
+def with_tools(argv, tools):
+    """The command for a guest script that has no programs but the stand-ins."""
     argv = [word.replace("/usr/sbin:/usr/bin:/sbin:/bin", str(tools)) for word in argv]
     argv[argv.index("python3")] = sys.executable
-    return [json.loads(line) for line in run(argv, timeout=120, stdin=stdin).stdout.splitlines()]
+    return argv
+
+
+def output_of(argv, tools, stdin=None):
+    output = run(with_tools(argv, tools), timeout=120, stdin=stdin).stdout
+    return [json.loads(line) for line in output.splitlines()]
 
 
 @pytest.mark.parametrize(
@@ -138,6 +145,19 @@ def test_the_watcher_runs_the_commands_and_applies_the_markers_of_its_argument(t
     assert journal["journal"] == marked(INCIDENT_MARKERS)
     outputs = {name: done["out"] for name, done in report["state"]["commands"].items()}
     assert (outputs["crm_mon"], outputs["cmap"]) == ("crm_mon\n", "corosync-cmapctl\n")
+
+
+def test_the_watcher_ends_quietly_if_the_host_leaves_a_report_unread(tools):
+    request = {**BASIC_REQUEST, "only": ["crm_mon"], "pace": 10.0, "history": 1, "refresh": 60}
+    argv = with_tools(scripts.command((*MONITOR, "stream"), request), tools)
+    host, node = socket.socketpair()
+    host.settimeout(60)
+    with node, subprocess.Popen(argv, stdin=node, stdout=node, stderr=subprocess.PIPE) as watcher:
+        with host, host.makefile("rb", buffering=0) as reports:
+            assert any(json.loads(line).keys() == {"time"} for line in reports)  # it has begun to wait
+            host.recv(1, socket.MSG_PEEK)
+        _, errors = watcher.communicate(timeout=60)
+    assert (watcher.returncode, errors) == (0, b"")
 
 
 def test_a_line_is_shifted_to_the_time_of_the_host():

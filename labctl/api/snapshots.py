@@ -13,11 +13,9 @@ from labctl.api.common.result import Message, Result, Stage, internal, optional,
 from labctl.base.errors import LabError
 from labctl.base.text import recognised
 from labctl.lab import record
-from labctl.lab.flush import flush_lab
 from labctl.lab.progress import UpProgress
-from labctl.lab.snapshots import capture, snapshot
+from labctl.lab.snapshots import snapshot
 from labctl.lab.snapshots.copying import format_size
-from labctl.lab.snapshots.restore import restore as restore_lab
 
 
 class SnapshotInfo(Result):
@@ -105,6 +103,8 @@ def create(
     lab: LabHandle, name: str | None = None, *, note: str = "", lock_timeout: float = 0
 ) -> SnapshotCreated:
     """Create a snapshot; the default name is the current time. Raises UsageError, Busy, HostLacks."""
+    from labctl.lab.snapshots import capture  # slow to import
+
     refuse_after_submission(lab)
     began = time.monotonic()
     stored = capture.create(
@@ -136,6 +136,8 @@ def restore(lab: LabHandle, name: str, *, save: bool = True, lock_timeout: float
     An unfinished exercise or exam is saved first, and a snapshot of such work reopens its exercise.
     save: False saves nothing, and deletes the current state first if the disk cannot hold both.
     """
+    from labctl.lab.snapshots.restore import restore as restore_lab  # slow to import
+
     if in_exam(lab):
         # During an exam, only a snapshot that was created since the exam's start may be restored.
         exists = name in snapshot.names(lab.paths)
@@ -172,6 +174,8 @@ def delete(lab: LabHandle, *names: str, lock_timeout: float = 0) -> SnapshotsDel
 @operation
 def flush_disks(lab: LabHandle) -> None:
     """Prepare the lab for a snapshot of the file system that it is on. A lab that is off needs nothing."""
+    from labctl.lab.flush import flush_lab  # slow to import
+
     if lab.running:
         with lab.engine() as engine:
             flush_lab(engine, lab.description(), lab.paths, lab.context.say)

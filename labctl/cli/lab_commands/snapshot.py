@@ -134,8 +134,10 @@ def _node_count(snapshot: SnapshotInfo) -> str:
 
 
 def _cluster(snapshot: SnapshotInfo) -> str:
-    quorum = Text("quorate") if snapshot.quorate else Text("no quorum")
-    return Text("{count} nodes, {quorum}", count=len(snapshot.nodes), quorum=quorum)
+    """A lab that was off, or copied without asking its nodes, is not known to have lacked quorum."""
+    if snapshot.quorate:
+        return Text("{count} nodes, quorate", count=len(snapshot.nodes))
+    return Text("{count} nodes", count=len(snapshot.nodes))
 
 
 def _age(seconds: float) -> str:

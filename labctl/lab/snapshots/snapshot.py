@@ -15,7 +15,7 @@ from labctl.base.paths import LabPaths
 from labctl.base.stored_file import DamagedFile, NewerFile, StoredFile
 from labctl.base.text import ProgressCallback, Text
 from labctl.lab import lock
-from labctl.lab.snapshots import copying, swap
+from labctl.lab.snapshots import copying
 
 FORMAT = 1  # increase it if older snapshots can no longer be restored
 NAME = re.compile(r"[a-z0-9][a-z0-9._-]{0,62}")
@@ -189,6 +189,8 @@ def new_name(paths: LabPaths, wanted: str | None) -> str:
 
 def delete(paths: LabPaths, selected: list[str], *, say: ProgressCallback, lock_timeout: float = 0.0) -> None:
     """Delete snapshots. If one name is unknown, none is deleted. Raises UsageError, Busy."""
+    from labctl.lab.snapshots import swap  # slow to import
+
     what = f"labctl snapshot delete --lab {paths.lab}"
     with lock.held(paths.lab, what, lock_timeout=lock_timeout, on_wait=say):
         for name in selected:

@@ -146,6 +146,10 @@ def test_a_use_case_does_not_import_what_it_rarely_needs(use_case, unused):
     assert not {*unused, "nodes.engine.hypervisor_remote"} & modules
 
 
+def test_listing_snapshots_needs_no_code_that_starts_or_stops_a_lab():
+    assert not {"lab.down", "lab.engine", "lab.resolved"} & loaded_by("import labctl.api.snapshots")[1]
+
+
 @pytest.mark.parametrize("service", ["init", "labd"])
 def test_the_services_of_a_lab_need_no_pydantic(service):
     assert "pydantic" not in loaded_by(f"import labctl.bubble.{service}")[1]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from functools import partial
@@ -20,7 +21,8 @@ from tests.rig.web import serving
 
 RESOURCES, SNAPSHOTS = 40, 10  # the default lab has four fence devices and one snapshot
 EXERCISE = "day2/first-resource"
-SECONDS = 600
+SECONDS, MAX_REST_SECONDS = 600, 10
+AT_REST = 0.3  # processors
 
 Seconds = dict[str, float]  # by command
 Meter = Callable[[], float]  # processor seconds so far
@@ -96,8 +98,9 @@ def measure(subject: Subject, family: str) -> Iterator[tuple[str, Seconds]]:
         interfaces = {"CLI": partial(_cli, subject), "API": partial(_api, lab), "page": partial(_page, lab)}
         with _meter(lab) as cpu:
             for size, (interface, through) in product(("default", "large"), interfaces.items()):
+                Lab.up(lab.name)  # an exercise leaves the lab without its shared disks and resources
                 if size == "large":
-                    _enlarge(lab)  # each time, because the exercise resets the lab
+                    _enlarge(lab)
                 yield f"{interface}, {size}", dict(through(cpu))
 
 
@@ -121,7 +124,17 @@ def _enlarge(lab: Lab) -> None:
     lab.wait_for_idle(timeout=SECONDS)
 
 
+def _await_rest(cpu: Meter) -> None:
+    """Nodes go on booting after a restore, which must not count for the next command."""
+    for _ in range(MAX_REST_SECONDS):
+        before = cpu()
+        time.sleep(1)
+        if cpu() - before < AT_REST:
+            return
+
+
 def _spent(cpu: Meter, work: Callable[[], object]) -> float:
+    _await_rest(cpu)
     before = cpu()
     work()
     return cpu() - before

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from labctl.base.errors import TimedOut
+from labctl.bubble import stale_mounts
 from labctl.bubble.settings import BubbleSettings
 from labctl.nodes.cluster.boot_gate import BootGate
 from labctl.nodes.engine.base import Engine, ObservedMachine
@@ -79,6 +80,9 @@ class PowerHardware:
             if disk.image.exists():
                 disk.provide(timeout=DETACH_SECONDS)
         except TimedOut:
+            # If podman is the user, the next attempt succeeds.
+            stale_mounts.release(Path(self._settings.socket))
+            stale_mounts.release_layer(self._settings.podman, name)
             return False
         return True
 

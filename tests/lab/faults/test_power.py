@@ -101,6 +101,15 @@ def test_a_busy_disk_delays_only_its_node_and_only_while_it_is_busy(lab):
     await_boot(lab, "node1")
 
 
+def test_a_node_boots_although_podman_has_kept_its_layer_mounted(lab):
+    lab.on("node2", "pcs", "property", "set", "stonith-action=reboot")
+    lab("podman", "mount", "node1")
+    before = lab.started("node1")
+    power(lab, "cycle", "node1")
+    lab.await_restart("node1", before)
+    await_boot(lab, "node1")
+
+
 def test_a_node_that_hangs_on_its_disk_delays_no_other_power_off(lab):
     fault(lab, "inject", "stall-disk", "node1")
     writer = lab.begin("exec", "node1", "--", "touch", "/root/waits")

@@ -7,15 +7,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from ipaddress import ip_address
 
 from labctl.base.text import Text, listed
-from labctl.diagnose.checks.resource_state import active_nodes_of
 from labctl.diagnose.checks.result import CheckResult, in_node, judged
 from labctl.diagnose.checks.roster import Roster
 from labctl.nodes.facts import Facts, NodeFacts
 from labctl.nodes.listeners import ListeningSocket
 from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.status import ClusterView
 
 # A word in the name of an agent or unit → the names of that server's processes in Debian and RHEL.
 PROGRAMS_OF = {
@@ -65,23 +64,23 @@ class ServerAtAddress:
 
 
 def servers_at_addresses(roster: Roster, facts: Facts) -> Iterator[ServerAtAddress]:
-    """Yield the known servers that have opened a TCP port. Each machine's own status counts for it."""
+    """Yield the known servers that have opened a TCP port. Each machine's own status counts for it.
+
+    A service is judged only while all its resources run, because any of them may be the one that listens.
+    """
     for machine in roster.machines:
         report = facts.get(machine)
-        if not isinstance(report, NodeFacts) or (view := report.cluster) is None or not report.listeners:
+        if not isinstance(report, NodeFacts) or report.cluster is None or not report.listeners:
             continue
-        node = roster.name_of(machine)
-        held = [address for address in report.addresses if node in active_nodes_of(view, address.resource)]
+        agents = _agents_running_on(report.cluster, roster.name_of(machine))
+        complete = [address for address in report.addresses if address.companions <= agents.keys()]
         of_services = [socket for socket in report.listeners if socket.port not in PORTS_OF_THE_NODE]
-        for instance in view.resources:
-            if not instance.is_settled or instance.failed or node not in instance.nodes:
-                continue
-            name = primitive_of(instance.id)
-            addresses = [ip for address in held if name in address.companions and (ip := _ip(address.ip))]
-            sockets = [socket for socket in of_services if socket.program in _programs_of(instance.agent)]
-            if addresses and sockets:
-                is_reachable = any(socket.accepts(ip) for socket in of_services for ip in addresses)
-                yield ServerAtAddress(name, machine, addresses, sockets, is_reachable)
+        for name, agent in agents.items():
+            ips = [address.ip for address in complete if name in address.companions]
+            sockets = [socket for socket in of_services if socket.program in _programs_of(agent)]
+            if ips and sockets:
+                is_reachable = any(socket.accepts(ip) for socket in of_services for ip in ips)
+                yield ServerAtAddress(name, machine, ips, sockets, is_reachable)
 
 
 def unreachable_servers(roster: Roster, facts: Facts) -> list[ServerAtAddress]:
@@ -100,12 +99,13 @@ def check_listening(roster: Roster, facts: Facts) -> list[CheckResult]:
     return [judged("resources.listening", None, problems, good=good, hint=hint)]
 
 
-def _ip(parameter: str) -> str:
-    """The address as ss prints it; "" if the parameter is something else, such as a host name."""
-    try:
-        return str(ip_address(parameter))
-    except ValueError:
-        return ""
+def _agents_running_on(view: ClusterView, node: str) -> dict[str, str]:
+    """The agent of each primitive that has finished its start on a node, by its id."""
+    return {
+        primitive_of(instance.id): instance.agent
+        for instance in view.resources
+        if instance.is_settled and not instance.failed and node in instance.nodes
+    }
 
 
 def _programs_of(agent: str) -> list[str]:

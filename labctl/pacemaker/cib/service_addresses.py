@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import lru_cache
+from ipaddress import ip_address
 
 from labctl.pacemaker.cib import constraints
 from labctl.pacemaker.cib.configuration import read_configuration
@@ -13,7 +15,7 @@ ADDRESS_AGENTS = frozenset({"IPaddr", "IPaddr2"})
 
 @dataclass(frozen=True)
 class ManagedAddress:
-    """companions: the primitives in its group, and those that a mandatory colocation keeps with that."""
+    """companions: the primitives of its group, itself included, and of what is always colocated with that."""
 
     resource: str
     ip: str
@@ -34,9 +36,17 @@ def parse_addresses(text: str) -> tuple[ManagedAddress, ...]:
     ]
     addresses = []
     for primitive in cib.primitives():
-        if cib.agent(primitive).type in ADDRESS_AGENTS and (ip := cib.parameters(primitive).get("ip")):
+        if cib.agent(primitive).type in ADDRESS_AGENTS and (ip := _ip(cib.parameters(primitive))):
             outermost = cib.lineage(primitive)[-1]
             together = {outermost}.union(*(tied for tied in colocations if outermost in tied))
             companions = frozenset(name for resource in together for name in cib.members(resource))
             addresses.append(ManagedAddress(primitive.get("id", ""), ip, companions))
     return tuple(addresses)
+
+
+def _ip(parameters: Mapping[str, str]) -> str:
+    """The address in its shortest spelling; "" if the parameter is something else, such as a host name."""
+    try:
+        return str(ip_address(parameters.get("ip", "")))
+    except ValueError:
+        return ""

@@ -87,6 +87,7 @@ def test_any_program_on_the_address_passes(sockets, design):
         {"cib": COLOCATED % "-INFINITY"},
         {"cib": COLOCATED % "100"},
         {"role": "Starting"},
+        {"cib": GROUPED.replace("</group>", SERVER.replace("server", "stopped_proxy") + "</group>")},
         {"on": "node2.example.com"},
         {"agent": "ocf:heartbeat:anything"},
         {"ip": "www.example.com"},

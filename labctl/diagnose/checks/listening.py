@@ -99,7 +99,7 @@ def check_listening(roster: Roster, facts: Facts) -> list[CheckResult]:
     return [judged("resources.listening", None, problems, good=good, hint=hint)]
 
 
-def _agents_running_on(view: ClusterView, node: str) -> dict[str, str]:
+def _agents_running_on(view: ClusterView, node: str | None) -> dict[str, str]:
     """The agent of each primitive that has finished its start on a node, by its id."""
     return {
         primitive_of(instance.id): instance.agent

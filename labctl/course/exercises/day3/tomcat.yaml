@@ -303,6 +303,8 @@ near_miss:
         run: |
           rm -f {path.tomcat_webapps}/course/index.html
           crm_resource --resource tomcat --locate --quiet | grep -qx "$(uname -n)" || rm -r {path.tomcat_webapps}/course
+        # Tomcat remembers the removed file for five seconds (cacheTtl of its Resources), and answers 403.
+        until: curl -fs http://{vip.web}:8080/course/
     fails: everywhere
     says: does not answer with the full name of the node
   - why:

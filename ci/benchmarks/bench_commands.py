@@ -163,8 +163,7 @@ def _page(lab: Lab, cpu: Meter) -> Iterator[tuple[str, float]]:
         def with_server() -> float:
             return cpu() + float(sum(server.cpu_times()[:4]))  # with its children's
 
-        connected = partial(events.until, "state", lambda state: not state["connecting"])
-        yield "status", _spent(with_server, connected)
+        events.until("state", lambda state: not state["connecting"])
         for command in COMMANDS:
             if command.query:
                 yield command.words, _spent(with_server, partial(client.get, command.query))

@@ -15,7 +15,7 @@ from labctl.course.records import student
 from tests.rig.driver import LABCTL, ROOT, Driver, refused
 from tests.rig.errors import raises_code
 from tests.rig.exam import small_exam, write_exam
-from tests.rig.small_course import EXERCISE, IS_BLOCKED, UNBLOCK, write_course
+from tests.rig.small_course import BLOCK, EXERCISE, IS_BLOCKED, UNBLOCK, write_course
 from tests.rig.terminal import CTRL_C, on_terminal
 from tests.rig.web import serving
 
@@ -204,10 +204,12 @@ def test_a_full_disk_has_a_way_out(lab, work, tmp_path):
         refused(answer, HOST_LACKS, "/root/filler", "snapshot delete mine", error="exercise.cannot_save")
     assert sorted(lab.paths.snapshots.iterdir()) == snapshots
     of_class = tasks.ClassLabSpec(settings=LabSettings(), courses=(lab.log,), language="en")
+    # A class grades the exercise first, and a pass would leave nothing unfinished.
+    labctl(lab, "ssh", "node1", "--", BLOCK)
     for task in (tasks.Reset(), tasks.StartExamTask(exam=read_exam(exam), seed=1)):
         with raises_code("exercise.cannot_save", HostLacks):
             task.run(student_lab(NAME, of_class), of_class)
-    labctl(lab, "ssh", "node1", "--", "rm", "/root/filler")
+    labctl(lab, "ssh", "node1", "--", f"{UNBLOCK}; rm /root/filler")
     assert work()
 
     fill()

@@ -81,6 +81,7 @@ class Context:
     install_packages: whether operations may install missing host packages, as the command line does.
     cancel: stops the operations that run with this context.
     on_event: receives progress events, possibly from several threads.
+    before_record: receives a student's name before their course record is changed.
     """
 
     state_dir: Path | None = None
@@ -91,6 +92,7 @@ class Context:
     install_packages: bool = False
     cancel: Cancellation = field(default_factory=Cancellation)
     on_event: Callable[[events.Event], object] | None = None
+    before_record: Callable[[str], object] | None = None
 
     def translate(self, message: str) -> str:
         """A message of an event, error or result in this context's language."""

@@ -14,7 +14,6 @@ from labctl.api.exam.results import Sitting, for_teacher
 from labctl.api.lab import Lab
 from labctl.base.context import Context
 from labctl.base.errors import ActionFailed, HostLacks
-from labctl.base.paths import class_flag
 from labctl.base.revision import version_line
 from labctl.base.text import Text
 from labctl.base.times import epoch
@@ -57,8 +56,7 @@ def status(context: Context, name: str, labs: Survey | None = None) -> ClassStat
     record = store.load()
     gateway = process.find(store)
     if gateway and gateway.version != version_line():
-        advice = Text("The gateway runs another version of labctl. To restart it: {command}")
-        context.warn(advice.with_values(command=f"labctl class up{class_flag(name)}"))
+        process.advise_restart(context, store)
     backend = backend_of(store, record)
     labs_by_student, problem = labs or survey(context, store, backend)
     assigned = assignments.load(store)

@@ -16,13 +16,22 @@ from pydantic import ConfigDict
 
 from labctl.api.course.students import RECORD_FORMAT
 from labctl.base import files, run
+from labctl.base.context import Context, current
 from labctl.base.deadline import Deadline
-from labctl.base.errors import ActionFailed, BadFile, Busy, HostLacks, TimedOut, UsageError
+from labctl.base.errors import ActionFailed, BadFile, Busy, HostLacks, LabError, TimedOut, UsageError
 from labctl.base.paths import class_flag
 from labctl.base.revision import version_line
 from labctl.base.text import ProgressCallback, Text
 from labctl.base.wait import wait_until
-from labctl.classroom.record import LOOPBACK, ClassRecord, GatewaySettings, IncusSettings, Model, Store
+from labctl.classroom.record import (
+    LOOPBACK,
+    ClassRecord,
+    GatewaySettings,
+    IncusSettings,
+    Model,
+    Store,
+    class_names,
+)
 
 START_SECONDS, STOP_SECONDS = 120.0, 30.0
 
@@ -154,7 +163,8 @@ def start(store: Store, record: ClassRecord, say: ProgressCallback) -> None:
     say(Text("starting the gateway"))
     log = store.directory / "gateway.log"
     argv = run.python_module("labctl", "class", "serve", "--class", store.name)
-    child = run.spawn(argv, log_file=log)
+    # With the caller's student, the gateway would take a visiting teacher for that student.
+    child = run.spawn(argv, log_file=log, env={"LABCTL_STUDENT": ""})
     threading.Thread(target=child.wait, daemon=True).start()  # reaps the child and sets its returncode
     try:
         wait_until(
@@ -177,8 +187,35 @@ def start(store: Store, record: ClassRecord, say: ProgressCallback) -> None:
 
 def replace_if_older(store: Store, record: ClassRecord, say: ProgressCallback) -> None:
     """Restart a gateway that could not read the students' records once this labctl has written them."""
-    if (running := find(store)) and running.record_format < RECORD_FORMAT:
+    if _is_older(store):
         start(store, record, say)
+
+
+def replace_older_reader(student: str) -> None:
+    """Do as replace_if_older() for the class of a student whose record is about to be written.
+
+    A failure is only a warning, because the student's result must be recorded in any case.
+    """
+    context = current()
+    for store in filter(_is_older, map(Store, class_names())):
+        try:
+            record = store.load()
+            if student in map(record.lab_of, record.students):
+                context.note(Text("Restarting the outdated gateway of class {name}.", name=store.name))
+                start(store, record, context.say)
+        except LabError as error:
+            context.warn(error.message)
+            advise_restart(context, store)
+
+
+def advise_restart(context: Context, store: Store) -> None:
+    command = f"labctl class up{class_flag(store.name)}"
+    context.warn(Text("The gateway needs a restart for this version of labctl: {command}", command=command))
+
+
+def _is_older(store: Store) -> bool:
+    running = find(store)
+    return running is not None and running.record_format < RECORD_FORMAT
 
 
 def stop(store: Store) -> None:

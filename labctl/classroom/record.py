@@ -291,6 +291,14 @@ def _without_leading_zeros(number: str) -> str:
 FILE = StoredFile(ClassRecord.model_validate, newest=FORMAT, mode=0o600, code="class.damaged")
 
 
+def _classes_root() -> Path:
+    return state_root() / "classes"
+
+
+def class_names() -> list[str]:
+    return sorted(path.parent.name for path in _classes_root().glob("*/class.json"))
+
+
 class Store:
     """The directory of one class in the state directory."""
 
@@ -302,7 +310,7 @@ class Store:
                 code="class.invalid_name",
             )
         self.name = name
-        self.directory = state_root() / "classes" / name
+        self.directory = _classes_root() / name
         self.file = self.directory / "class.json"
         self.assignments = self.directory / "assignments.json"  # labctl.classroom.assignments
 
@@ -316,7 +324,7 @@ class Store:
         command: if the class is missing but another exists, the error suggests this subcommand for that one.
         """
         if (record := self.find()) is None:
-            names = sorted(path.parent.name for path in self.directory.parent.glob("*/class.json"))
+            names = class_names()
             fix = f"labctl class {command} --class {names[0]}" if names else "labctl class up roster.csv"
             raise unknown(Text("class"), self.name, names, fix=fix, code="class.not_found")
         return record

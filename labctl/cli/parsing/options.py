@@ -87,7 +87,19 @@ NodeArgument = Annotated[str, typer.Argument(metavar="NODE", help="Node name, e.
 def cli_context() -> Context:
     """The context of a command: notes and warnings go to standard error."""
     language = known(console.language().code) or "en"
-    return Context(language=language, install_packages=True, on_event=console.show_event)
+    return Context(
+        language=language, install_packages=True, on_event=console.show_event, before_record=_update_gateway
+    )
+
+
+def _update_gateway(student: str) -> None:
+    """A class's gateway reads its students' records, whichever command has written them."""
+    from labctl.api.course.visitors import is_in_class
+
+    if is_in_class(student):
+        from labctl.classroom import process
+
+        process.replace_older_reader(student)
 
 
 @contextmanager

@@ -255,6 +255,8 @@ def standing_of(name: str) -> Standing:
 
 def change(name: str, how: Callable[[StudentRecord], StudentRecord]) -> None:
     """Update the record under a lock."""
+    if announce := current().before_record:
+        announce(name)
     path = path_of(name)
     path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
     with locked(path):

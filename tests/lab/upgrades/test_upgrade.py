@@ -71,11 +71,12 @@ WITH_EXAMS = [release for release in RELEASES if release.has_exams]
 
 @dataclass
 class Left:
-    """What a release has left. directory: the user's files.  links: of its class, if it has one."""
+    """What a release has left. directory: the user's files.  links, gateway: of its class, if any."""
 
     directory: Path
     lab: Driver
     links: dict | None
+    gateway: int | None
     record: dict
     faults: list[str]
     release: Release
@@ -152,7 +153,8 @@ def use(old: Checkout, release, directory):
         faults = [json.loads(injected.stdout)["fault"]["id"]]
     record = json.loads(export.read_text())["exercises"][EXERCISE]
     assert (record["state"], record["hints"]) == ("done", 1)
-    return Left(directory, Driver(name), links, record, faults, release)
+    pid = gateway.find(Store(CLASS)).pid if links else None
+    return Left(directory, Driver(name), links, pid, record, faults, release)
 
 
 def marks(lab):
@@ -199,6 +201,14 @@ def saved_cibs_need_no_new_image(left):
     )
     assert [cause["code"] for cause in answer("why", "app", "--cib", str(newer))["causes"]] == ["disabled"]
     assert ImageStore(image_store()).records("images") == images
+
+
+def the_old_gateway_serves_until_a_record_is_written(left):
+    if not left.links:
+        return
+    assert f"class up --class {CLASS}" in labctl("class", "status", "--class", CLASS).stderr
+    if left.release.copies_server_code:
+        assert_pages_open(left)
 
 
 def the_course_record_is_kept(left):
@@ -257,14 +267,12 @@ def the_class_goes_on(left):
     assert answer("class", "links", "--class", CLASS) == left.links
     [student] = answer("class", "status", "--class", CLASS)["students"]
     assert (student["state"], student["exercise"], student["passed"]) == ("running", EXERCISE, True)
-    assert f"class up --class {CLASS}" in labctl("class", "status", "--class", CLASS).stderr
     if left.release.copies_server_code:
-        assert_pages_open(left)
-    old_gateway = gateway.find(Store(CLASS)).pid
+        assert_pages_open(left)  # although `check` has written the record in the new format
     started = answer("class", "up", str(left.directory / "class.yaml"), "--class", CLASS)
     assert [(student["id"], student["step"]) for student in started["students"]] == [("01", "none")]
     assert urls(started["links"]) == urls(left.links)
-    assert gateway.find(Store(CLASS)).pid != old_gateway
+    assert gateway.find(Store(CLASS)).pid != left.gateway
     assert "class up" not in labctl("class", "status", "--class", CLASS).stderr
     assert_pages_open(left)
 
@@ -331,6 +339,7 @@ def down_leaves_only_the_record(left):
 
 STEPS = (
     the_lab_is_found,
+    the_old_gateway_serves_until_a_record_is_written,
     why_finds_a_cause,
     saved_cibs_need_no_new_image,
     the_course_record_is_kept,

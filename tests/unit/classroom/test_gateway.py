@@ -5,7 +5,9 @@ from __future__ import annotations
 import asyncio
 import csv
 import json
+import socket
 import threading
+from dataclasses import replace
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -23,9 +25,12 @@ from labctl.classroom.roster import RosterEntry
 from labctl.classroom.tasks import Heal
 from labctl.classroom.teacher import Teacher
 from labctl.cli.output import class_output
+from labctl.cli.parsing.options import cli_context
 from labctl.course.records import student
 from labctl.course.records.attempts import ExerciseAttempt
 from labctl.course.records.lab_clock import now
+from labctl.lab.up import defaults
+from labctl.lab.up.options import LabOptions
 from tests.rig import records
 from tests.rig.classroom import PageClient, new_lab
 from tests.rig.errors import raises_code
@@ -172,6 +177,40 @@ def test_an_action_replaces_only_a_gateway_that_could_not_read_its_records(priva
             lock.write_text(old.model_dump_json(exclude=left_out))
             labs.act(private_context, NAME, (), Heal())
             assert (process.find(store).pid != old.pid) == is_replaced
+
+
+def pretend_older_gateway(store):
+    running = process.find(store)
+    (store.directory / "gateway.lock").write_text(
+        running.model_dump_json(exclude={"version", "record_format"})
+    )
+    return running
+
+
+def write_record_in_a_class(name):
+    defaults.save(name, LabOptions(nodes=2))
+    student.change(name, lambda stored: stored.model_copy(update={"cases": {"day1/names": "a"}}))
+    assert student.load(name).cases == {"day1/names": "a"}
+
+
+def test_a_command_replaces_an_older_gateway_before_it_writes_a_record_of_its_class(private_context):
+    with replace(cli_context(), state_dir=private_context.state_dir).active():
+        store = Store(NAME)
+        old, record = pretend_older_gateway(store), store.load()
+        for name, is_replaced in (("other-class-01", False), (record.lab_of(record.students[0]), True)):
+            write_record_in_a_class(name)
+            assert (process.find(store).pid != old.pid) == is_replaced
+
+
+def test_a_record_is_written_although_the_older_gateway_cannot_be_replaced(private_context, capsys):
+    with replace(cli_context(), state_dir=private_context.state_dir).active():
+        store = Store(NAME)
+        pretend_older_gateway(store)
+        with socket.create_server(("127.0.0.1", 0)) as other_server:
+            taken = GatewaySettings(port=other_server.getsockname()[1])
+            record = store.change(lambda record: record.model_copy(update={"gateway": taken}))
+            write_record_in_a_class(record.lab_of(record.students[0]))
+    assert f"class up --class {NAME}" in capsys.readouterr().err
 
 
 def test_renewing_a_link_closes_its_page_and_no_other(context):

@@ -8,7 +8,7 @@ from tests.rig import wheel as installation
 from tests.rig.driver import FQDN, ROOT
 from tests.rig.user import failed
 
-pytestmark = pytest.mark.minutes(9)
+pytestmark = pytest.mark.minutes(11)
 
 
 def start_a_lab(user):
@@ -18,6 +18,8 @@ def start_a_lab(user):
     assert user.json("labctl doctor")["ready"]
     user("./lab up")
     assert failed(user.json("labctl validate")) == set()
+    user("labctl drill failover --html drill.html")
+    assert 'data-verdict="good"' in (user.home / "drill.html").read_text()
 
 
 def test_the_wheel_starts_a_lab(user):

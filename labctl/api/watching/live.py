@@ -16,7 +16,7 @@ from labctl.lab.watch.observer import Observer, WatchedLab
 from labctl.nodes.engine.base import State
 
 TICK_SECONDS = 0.5  # for the lab's files on the host; nodes announce their changes
-MIN_PAUSE_SECONDS = 0.05
+MIN_PAUSE_SECONDS = 0.2  # a burst of the nodes' reports is evaluated once
 FIRST_ANSWER_SECONDS = 15.0
 MAX_EVENTS, MAX_FAILOVERS = 200, 20
 

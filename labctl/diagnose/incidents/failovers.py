@@ -9,6 +9,7 @@ from __future__ import annotations
 import math
 from bisect import bisect_left
 from collections.abc import Container, Sequence
+from functools import lru_cache
 
 from pydantic import Field
 
@@ -101,6 +102,7 @@ def failovers(
     return timeline
 
 
+@lru_cache(maxsize=1024)  # each update of a page describes the same events again
 def describe(event: LogEvent) -> str:
     """Put an event into words, whether the host has seen it or a node has logged it."""
     host_sentences = {

@@ -34,7 +34,7 @@ PARTS = {
     "units": "systemd", "jobs": "systemd", "failed": "systemd", "boot": "systemd",
     "addresses": "network", "routes": "network", "filter": "filter",
     "crm_mon": "pacemaker", "cib": "pacemaker", "controller": "pacemaker",
-    "links": "corosync", "cmap": "corosync", "quorum": "votes",
+    "links": "corosync", "cmap": "corosync", "quorum": "votes", "listeners": "sockets",
     "names": "lab", "pcsd": "lab", "qnetd": "lab", "bmc": "lab",
 }  # fmt: skip
 # With these properties, systemctl need not be asked for the jobs, the failed units and the state of the boot.

@@ -349,7 +349,7 @@ def run_tools(request: Mapping[str, Any], known: Mapping[str, Any]) -> dict[str,
     outputs = run_all({name: argv for name, argv in programs.items() if name not in known}, pace, environment)
     status = (known.get("crm_mon") or outputs.get("crm_mon", {})).get("out", "")
     if listeners and HAS_ADDRESS.search(status):
-        outputs |= run_all({"listeners": listeners}, pace)
+        outputs["listeners"] = known.get("listeners") or run_all({"listeners": listeners}, pace)["listeners"]
     needs_cib = "listeners" in outputs or NEEDS_CIB.search(status)
     if needs_cib and "crm_mon" in outputs and "cib" not in programs:
         # It stays with crm_mon's result, which may be reused.

@@ -37,6 +37,7 @@ TICK_SECONDS = 1.0
 POLL_SECONDS = 0.05  # between two looks of a leader at Pacemaker's log, and for the rest of a burst of events
 LEADER_SECONDS, FOLLOWER_SECONDS = 0.2, 3.0  # between two calls of crm_mon
 NO_LOG_SECONDS = 2.0
+SOCKETS_SECONDS = 5.0  # between two calls of ss while Pacemaker's status stays the same
 SILENCE_SECONDS = 60.0
 
 
@@ -99,8 +100,14 @@ class StateStream:
         daemons = set(DAEMON_SOCKET.findall(probe.text("/proc/net/unix")))
         period = (now - self._began) // self._request["refresh"]
         corosync = self._corosync_lines, daemons, period
-        versions = {"network": (self._network.version(), period), "pacemaker": (corosync, self._cib)}
-        state = self._results.collect(self._request, {**versions, "corosync": corosync, "votes": corosync})
+        versions = {
+            "network": (self._network.version(), period),
+            "corosync": corosync,
+            "votes": corosync,
+            "pacemaker": (corosync, self._cib),
+            "sockets": (corosync, self._cib, now // (SOCKETS_SECONDS * self._pace)),
+        }
+        state = self._results.collect(self._request, versions)
         state |= {"disk_mounts": disk_mounts(), "used": last_use()}
         compared = {key: value for key, value in state.items() if key not in ALWAYS_NEW}
         _send(**({} if compared == self._sent else {"state": state}))

@@ -30,6 +30,19 @@ def test_a_tool_runs_again_unless_its_result_must_be_the_same(tmp_path, monkeypa
     assert (tmp_path / "runs").read_text() == "\n" * runs
 
 
+@pytest.mark.parametrize(("versions", "runs"), [((1, 1, 2), 2), ((None, None, None), 3)])
+def test_the_sockets_are_listed_once_for_each_version(tmp_path, monkeypatch, versions, runs):
+    monkeypatch.setitem(probe.TOOLS, "crm_mon", ["echo", 'ocf:heartbeat:IPaddr2" role="Started"'])
+    monkeypatch.setitem(probe.TOOLS, "cib", ["echo", "<configuration/>"])
+    monkeypatch.setitem(probe.TOOLS, "listeners", ["sh", "-c", f"echo >>{tmp_path}/runs; echo LISTEN"])
+    request = {**host_value("request"), "member": True, "only": ["crm_mon", "listeners"], "pace": 10.0}
+    results = monitor.KeptResults()
+    for version in versions:
+        answer = results.collect(request, {"sockets": version})["commands"]
+        assert (answer["listeners"]["out"], answer["crm_mon"]["cib"]) == ("LISTEN\n", "<configuration/>\n")
+    assert (tmp_path / "runs").read_text() == "\n" * runs
+
+
 def test_a_status_runs_no_tool_whose_result_the_versions_have_given(tmp_path, monkeypatch):
     for name in ("quorum", "jobs", "failed", "boot"):
         monkeypatch.setitem(probe.TOOLS, name, ["sh", "-c", f"echo {name} | tee -a {tmp_path}/runs"])

@@ -6,7 +6,7 @@
     ci/bench.py first --commit COMMIT --family FAMILY [--rounds N] [--parts PART,…] [--json FILE]
     ci/bench.py gfs2 --commit COMMIT [--rounds N] [--json FILE]
     ci/bench.py scale [--rounds N] [--parts PART,…] [--json FILE]
-    ci/bench.py commands [--json FILE]
+    ci/bench.py commands [--parts PART,…] [--json FILE]
     ci/bench.py audit [--commit COMMIT] [--rounds N] [--parts PART,…] [--json FILE]
     ci/bench.py start [--rounds N] [--json FILE]
     ci/bench.py snapshot [--rounds N] [--nodes N] [--json FILE]
@@ -26,7 +26,7 @@ compare   against that commit: the start, short commands, a snapshot, a restore,
 first     the first `up` in an empty state directory, with the host's base image and a local registry's
 gfs2      day3/gfs2 from the accepted offer to a passed `check`; `pcs status` in a VM against a container
 scale     `status` with 4 and 16 nodes, and with 30 and 300 resources
-commands  the CPU time of each everyday command by CLI, API and page, also with 40 resources and 10 snapshots
+commands  the CPU time of each command by CLI, API and page, also with 40 resources and 10 snapshots
 audit     the audit
 start     labctl's own start: `--version`, `ls` and its imports
 snapshot  `snapshot create` and `restore` with 100 MB changed
@@ -112,6 +112,7 @@ PARTS = {
     "compare": bench_compare.PARTS,
     "first": bench_first.PARTS,
     "scale": tuple(bench_scale.SIZES),
+    "commands": bench_commands.PARTS,
     "audit": tuple(bench_audit.SIZES),
     "proofs": bench_proofs.PARTS,
 }
@@ -370,7 +371,7 @@ def _bench_scale(arguments: argparse.Namespace) -> dict[str, Any]:
 def _bench_commands(arguments: argparse.Namespace) -> dict[str, Any]:
     this = bench_subject.Subject(lab=UP)
     columns = {}
-    for title, seconds in bench_commands.measure(this, _prepared(this, arguments.family)):
+    for title, seconds in bench_commands.measure(this, _prepared(this, arguments.family), arguments.parts):
         columns[title] = seconds
         _note(f"{title}: {seconds}")
     print(bench_commands.table(columns))

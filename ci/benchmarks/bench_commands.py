@@ -1,107 +1,69 @@
-"""The CPU time of each everyday command through the CLI, the API and the page, at two sizes of a lab."""
+"""The CPU time of each command through the CLI, the API and the page, at two sizes of a lab."""
 
 from __future__ import annotations
 
 import contextlib
+import json
 import os
+import tempfile
 import time
-from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from functools import partial
 from itertools import product
-from typing import Any
+from pathlib import Path
 
 import psutil
 
 from ci.benchmarks import bench_scale, bench_table
+from ci.benchmarks.bench_command_list import AT_BOTH_SIZES, AT_DEFAULT_SIZE, EVIDENCE, Command
 from ci.benchmarks.bench_subject import Subject
 from labctl import Lab
+from labctl.api.evidence import save_evidence
 from labctl.host.cgroups import cgroup2_mounts
+from tests.rig.classroom import free_port
 from tests.rig.web import serving
 
 RESOURCES, SNAPSHOTS = 40, 10  # the default lab has four fence devices and one snapshot
-EXERCISE = "day2/first-resource"
+PARTS = ("CLI", "API", "page")
+SIZES = {"default": AT_BOTH_SIZES + AT_DEFAULT_SIZE, "large": AT_BOTH_SIZES}
+CLASS = "bench"
 SECONDS, MAX_REST_SECONDS = 600, 10
 AT_REST = 0.3  # processors
 
 Seconds = dict[str, float]  # by command
+Figures = Iterator[tuple[str, float]]
 Meter = Callable[[], float]  # processor seconds so far
+Interface = Callable[[Lab, Sequence[Command], Meter], Figures]
 
 
-@dataclass(frozen=True)
-class Command:
-    """query, action: what the page sends for it, if it has this command."""
-
-    words: str
-    call: Callable[[Lab], object]
-    query: str = ""
-    action: dict[str, Any] = field(default_factory=dict)
-
-
-COMMANDS = (
-    Command("status", lambda lab: lab.status()),
-    Command("validate", lambda lab: lab.validate(), action={"action": "validate"}),
-    Command("why", lambda lab: lab.overview()),
-    Command("why fence-node1", lambda lab: lab.why("fence-node1"), query="why?name=fence-node1"),
-    Command("why node1", lambda lab: lab.why("node1"), query="why?name=node1"),
-    Command("audit", lambda lab: lab.audit(), action={"action": "audit"}),
-    Command("wait idle", lambda lab: lab.wait_for_idle()),
-    Command("logs", lambda lab: lab.logs(), query="logs"),
-    Command("exec node1 -- true", lambda lab: lab.node("node1").run("true")),
-    Command("inventory", lambda lab: lab.inventory()),
-    Command("up", lambda lab: Lab.up(lab.name), action={"action": "up"}),
-    Command(
-        "fault inject bmc-gone node2",
-        lambda lab: lab.inject_fault("bmc-gone", "node2"),
-        action={"action": "fault.inject", "kind": "bmc-gone", "nodes": ["node2"]},
-    ),
-    Command("fault list", lambda lab: lab.list_faults(), query="faults"),
-    Command("fault heal", lambda lab: lab.heal_faults(), action={"action": "fault.heal"}),
-    Command(
-        "snapshot create x",
-        lambda lab: lab.create_snapshot("x"),
-        action={"action": "snapshot.create", "name": "x"},
-    ),
-    Command("snapshot list", lambda lab: lab.list_snapshots(), query="snapshots"),
-    Command(
-        "drill failover", lambda lab: lab.drill("failover"), action={"action": "drill", "name": "failover"}
-    ),
-    Command(
-        "snapshot restore x",
-        lambda lab: lab.restore_snapshot("x"),
-        action={"action": "snapshot.restore", "name": "x"},
-    ),
-    Command(
-        "snapshot delete x",
-        lambda lab: lab.delete_snapshot("x"),
-        action={"action": "snapshot.delete", "name": "x"},
-    ),
-    Command("exercise list", lambda lab: lab.course().exercises(), query="course/exercises"),
-    Command(
-        f"exercise start {EXERCISE} --reset",
-        lambda lab: lab.course().start(EXERCISE, reset=True),
-        action={"action": "course.start", "name": EXERCISE, "reset": True},
-    ),
-    Command("hint", lambda lab: lab.course().hint(), action={"action": "course.hint"}),
-    Command("check", lambda lab: lab.course().check(), action={"action": "course.check"}),
-    Command("finish", lambda lab: lab.course().finish(), action={"action": "course.finish"}),
-)
-
-
-def measure(subject: Subject, family: str) -> Iterator[tuple[str, Seconds]]:
+def measure(subject: Subject, family: str, parts: Sequence[str]) -> Iterator[tuple[str, Seconds]]:
     """Yield each column, such as "CLI, large", with its figures."""
     os.environ["LABCTL_NO_SERVER"] = "1"  # its workers would be neither children nor in the lab
-    os.environ["LABCTL_LAB"] = subject.lab
-    with subject.own_lab():
-        subject.on_lab("up", "--family", family)
-        lab = Lab.open(subject.lab)
-        interfaces = {"CLI": partial(_cli, subject), "API": partial(_api, lab), "page": partial(_page, lab)}
-        with _meter(lab) as cpu:
-            for size, (interface, through) in product(("default", "large"), interfaces.items()):
-                Lab.up(lab.name)  # an exercise leaves the lab without its shared disks and resources
-                if size == "large":
-                    _enlarge(lab)
-                yield f"{interface}, {size}", dict(through(cpu))
+    os.environ["LABCTL_LAB"], os.environ["LABCTL_CLASS"] = subject.lab, CLASS
+    interfaces: dict[str, Interface] = {"CLI": partial(_cli, subject, family), "API": _api, "page": _page}
+    for size, interface in product(SIZES, parts):
+        with subject.own_lab():
+            subject.on_lab("up", "--family", family)
+            lab = Lab.open(subject.lab)
+            if size == "large":
+                _enlarge(lab)
+            with _meter(lab) as cpu, _own_directory(subject, family):
+                yield f"{interface}, {size}", dict(interfaces[interface](lab, SIZES[size], cpu))
+
+
+@contextlib.contextmanager
+def _own_directory(subject: Subject, family: str) -> Iterator[None]:
+    """Enter a temporary directory with the files that the commands read."""
+    with tempfile.TemporaryDirectory(prefix="labctl-bench-") as directory, contextlib.chdir(directory):
+        Path(save_evidence(Lab.open(subject.lab), directory).directory).rename(EVIDENCE)
+        Path("roster.csv").write_text("name\nStudent\n")
+        settings = {"roster": "roster.csv", "gateway": {"port": free_port()}, "lab": {"family": family}}
+        Path("class.yaml").write_text(json.dumps(settings))
+        try:
+            yield
+        finally:
+            subject.labctl("class", "down", "--yes", check=False)  # it exists only after an interruption
 
 
 @contextlib.contextmanager
@@ -140,22 +102,25 @@ def _spent(cpu: Meter, work: Callable[[], object]) -> float:
     return cpu() - before
 
 
-def _cli(subject: Subject, cpu: Meter) -> Iterator[tuple[str, float]]:
+def _cli(subject: Subject, family: str, _: Lab, commands: Sequence[Command], cpu: Meter) -> Figures:
+    here = replace(subject, cwd=Path.cwd())
+
     def call(words: str) -> None:
-        result = subject.labctl(*words.split(), check=False)
+        result = here.labctl(*words.format(family=family).split(), check=False)
         if result.rc > 1:  # 1 is a verdict
             raise RuntimeError(f"{words}: {result.stderr}")
 
-    for command in COMMANDS:
+    for command in commands:
         yield command.words, _spent(cpu, partial(call, command.words))
 
 
-def _api(lab: Lab, cpu: Meter) -> Iterator[tuple[str, float]]:
-    for command in COMMANDS:
-        yield command.words, _spent(cpu, partial(command.call, lab))
+def _api(lab: Lab, commands: Sequence[Command], cpu: Meter) -> Figures:
+    for command in commands:
+        if command.call:
+            yield command.words, _spent(cpu, partial(command.call, lab))
 
 
-def _page(lab: Lab, cpu: Meter) -> Iterator[tuple[str, float]]:
+def _page(lab: Lab, commands: Sequence[Command], cpu: Meter) -> Figures:
     """With an open connection, so the figures include the server's watching of the lab."""
     with serving(lab.name) as client, client.events() as events:
         server = psutil.Process(client.process.pid)
@@ -164,7 +129,7 @@ def _page(lab: Lab, cpu: Meter) -> Iterator[tuple[str, float]]:
             return cpu() + float(sum(server.cpu_times()[:4]))  # with its children's
 
         events.until("state", lambda state: not state["connecting"])
-        for command in COMMANDS:
+        for command in commands:
             if command.query:
                 yield command.words, _spent(with_server, partial(client.get, command.query))
             elif command.action:
@@ -174,6 +139,6 @@ def _page(lab: Lab, cpu: Meter) -> Iterator[tuple[str, float]]:
 def table(columns: dict[str, Seconds]) -> str:
     rows = [
         [f"`{name}`", *(f"{seconds[name]:.2f}" if name in seconds else "" for seconds in columns.values())]
-        for name in (command.words for command in COMMANDS)
+        for name in (command.words for command in SIZES["default"])
     ]
     return bench_table.table(["CPU seconds", *columns], rows)

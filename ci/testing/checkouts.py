@@ -24,6 +24,7 @@ class Checkout:
 
     source: Path = ROOT
     state: Path | None = None
+    cwd: Path = Path("/")
 
     def labctl(self, *arguments: str, check: bool = True) -> RunResult:
         """Run this version. With `check`, a failure raises CommandFailed."""
@@ -33,7 +34,7 @@ class Checkout:
         """Run a Python that imports this version."""
         env = {"PYTHONPATH": str(self.source)} | ({"LABCTL_STATE": str(self.state)} if self.state else {})
         argv = [sys.executable, "-P", *arguments]
-        return run(argv, timeout=COMMAND_SECONDS, env=env, cwd=Path("/"), check=check)
+        return run(argv, timeout=COMMAND_SECONDS, env=env, cwd=self.cwd, check=check)
 
     def prepare(self, family: str) -> None:
         """Install this version, and build its node image unless that exists."""

@@ -27,8 +27,9 @@ ROTATION_BYTES = 1_050_000  # events_logfile_max_size in containers.conf(5) is 1
 
 
 @pytest.fixture(scope="module")
-def driver(image):
+def driver(image, tmp_path_factory):
     driver = Driver("t-power")
+    driver.log = tmp_path_factory.mktemp("power")
     try:
         driver.up("--nodes=3", "--storage=none", "--no-snapshot")
         yield driver

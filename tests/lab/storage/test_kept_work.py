@@ -9,9 +9,8 @@ import pytest
 
 from labctl.base.errors import HOST_LACKS
 from labctl.base.run import run
-from labctl.image.build import node_tag
 from labctl.nodes.engine.base import existing_files
-from tests.rig.driver import FAMILY, Driver, dos, labctl, refused
+from tests.rig.driver import Driver, dos, labctl, refused
 from tests.rig.errors import raises_code
 
 pytestmark = pytest.mark.minutes(3)
@@ -24,17 +23,17 @@ services:
 
 
 @pytest.fixture(scope="module")
-def project(tmp_path_factory):
+def project(image, tmp_path_factory):
     directory = tmp_path_factory.mktemp("project")
     (directory / "image").mkdir()
-    (directory / "image/Containerfile").write_text(f"FROM {node_tag(FAMILY)}\nCOPY app /opt/\n")
+    (directory / "image/Containerfile").write_text(f"FROM {image}\nCOPY app /opt/\n")
     (directory / "image/app").write_text("first")
     (directory / "lab.yaml").write_text(LAB_FILE)
     return directory
 
 
 @pytest.fixture(scope="module")
-def lab(image, project):
+def lab(project):
     lab = Driver("t-work")
     lab.log = project.parent
     try:

@@ -101,3 +101,18 @@ def test_a_wrong_prediction_is_shown_beside_what_happened(server, tab):
     expect(tab.see(prediction="wrong").locator("dt, dd")).to_have_text(
         ["Your prediction", "It stays.", "What happened", "It moves."]
     )
+
+
+def test_the_position_in_an_exercise_survives_a_scroll_event_after_it_was_left(server, tab):
+    """A browser sends the event with the next frame, when another view may already be open."""
+    show(
+        tab, server, {"current": dict(ASSIGNMENT) | {"aim": "Aim. " * 2000}}, marks=marks("failed", "failed")
+    )
+    text = tab.page.locator(".scroll", has=tab.find(assignment=NAME))
+    left = text.element_handle()
+    left.evaluate("(text) => new Promise((done) => { text.onscroll = () => done(); text.scrollTop = 300; })")
+    tab.go("faults")
+    expect(text).to_have_count(0)
+    left.evaluate("(text) => text.dispatchEvent(new Event('scroll'))")
+    tab.go("exercise")
+    expect(text).to_have_js_property("scrollTop", 300)

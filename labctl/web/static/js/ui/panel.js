@@ -12,7 +12,10 @@ export function Panel({ title, tools, footer, text, children }) {
   useLayoutEffect(() => {
     if (text) content.current.scrollTop = scrollPositions.get(text) ?? 0;
   }, [text]);
-  const onScroll = () => text && scrollPositions.set(text, content.current.scrollTop);
+  function onScroll() {
+    // The event comes with the next frame, when the view may have been left.
+    if (text && content.current) scrollPositions.set(text, content.current.scrollTop);
+  }
   return html`
     <header class="bar">
       <h1 class="grow">${title}</h1>

@@ -112,7 +112,10 @@ def test_a_server_starts_although_no_copy_can_be_made(state):
         assert client.get("/api/session")["labs"] == ["x"]
 
 
-def test_a_server_starts_although_python_cannot_find_the_copy(state, monkeypatch):
+def test_a_copy_that_python_cannot_find_causes_no_endless_restarts(state, monkeypatch):
+    """A colon splits PYTHONPATH. podman cannot use it either, so the server ends with that error."""
     monkeypatch.setenv("LABCTL_STATE", f"{state}/a:b")
-    with web_server("x") as client:
-        assert client.get("/api/session")["labs"] == ["x"]
+    result = run([*PYTHON, "-m", "labctl", "web", "--port", "0", "--no-open"], timeout=120, check=False)
+    assert not result.ok
+    assert result.stderr.count("Cannot run from a copy") == 1
+    assert "podman cannot use the character ':'" in result.stderr

@@ -123,7 +123,7 @@ def probe_request(
     if resources_only:
         return {"member": node.is_member, "since": since, "resources_only": True}
     networks = {nic.network for nic in node.interfaces}
-    peer_nics = [nic for other in lab.nodes if other.name != node.name for nic in other.interfaces]
+    peer_nics = [nic for other in on if other.name != node.name for nic in other.interfaces]
     tests_qnetd = pcsd and node.is_member
     qnetds = [other for other in lab.others if other.role == "qnetd"] if tests_qnetd else []
     tests_bmcs = hardware and lab.fencing.enabled

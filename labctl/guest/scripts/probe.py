@@ -41,7 +41,9 @@ MASK_GENERATOR = "/usr/lib/systemd/system-generators/labctl-container"
 COMMAND_TIMEOUT = 5.0
 TOTAL_TIMEOUT = 15.0  # more than all others: a part that is late makes the document invalid
 POLL = 0.002
-PING_TIMEOUT = 0.6  # the kernel answers, on a network within one host
+# After an outage, the kernel's next ARP request can be a second away (arp(7), retrans_time_ms).
+PING_TIMEOUT = 1.5
+ECHO_REQUESTS = 5
 MAX_ICMP_PACKETS = 10_000
 NAME_SERVER_TIMEOUT = 1.0
 NAMES_TIMEOUT = 6.0  # an unknown name takes as long as the name server needs
@@ -177,7 +179,7 @@ def each(call: Callable[[str], Any], items: Collection[str], timeout: float, lat
 
 
 def ping(addresses: Sequence[str], timeout: float) -> dict[str, bool]:
-    """Which addresses answer an ICMP echo (RFC 792); sends up to two to each, all together.
+    """Which addresses answer an ICMP echo (RFC 792); sends up to ECHO_REQUESTS to each, all together.
 
     One raw socket instead of a ping(8) for each: 16 nodes with 3 networks have 720 pairs.
     """
@@ -187,8 +189,9 @@ def ping(addresses: Sequence[str], timeout: float) -> dict[str, bool]:
     except OSError:
         return {}
     with raw:
-        deadline = time.monotonic() + timeout
-        for until in (deadline - timeout / 2, deadline):
+        began = time.monotonic()
+        for request in range(1, ECHO_REQUESTS + 1):
+            until = began + timeout * request / ECHO_REQUESTS
             for address in sorted(waiting):
                 with contextlib.suppress(OSError):
                     raw.sendto(_echo(mark), (address, 0))

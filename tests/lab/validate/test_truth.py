@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from labctl import Lab
 from tests.rig.driver import FQDN, Driver, dos
 
 pytestmark = pytest.mark.minutes(2)
@@ -38,6 +39,16 @@ def test_what_somebody_wants_is_named_and_stays(main: Driver) -> None:
     finally:
         main.on("node1", "sh", "-c", "pcs node unstandby --all; pcs resource delete lost")
     assert main.up_json()["unrepaired"] == []
+
+
+@pytest.mark.parametrize("arp_requests", [1, 3])  # after the third, the kernel drops the waiting packets
+def test_a_cut_that_was_healed_a_moment_ago_is_not_reported(main, arp_requests):
+    lab, node1 = Lab(main.name), "192.168.100.110"
+    lab.validate()  # loads the checks, and lets node1 learn node2's MAC address
+    with lab.fault("cut", between="node1/node2", networks=["storage"]):
+        ping = f"ip neighbour flush to {node1}; ping -c 1 -W {arp_requests - 1}.01 {node1}"
+        assert not main.on("node2", "sh", "-c", ping, check=False).ok
+    assert [check.id for check in lab.validate().checks if check.status == "failed"] == []
 
 
 def test_a_fenced_node_says_when_and_why(main: Driver) -> None:

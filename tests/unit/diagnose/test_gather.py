@@ -69,6 +69,11 @@ def test_each_bmc_is_asked_once_and_not_by_its_own_node(lab: LabSpec) -> None:
     assert probe_request(lab, lab.nodes[0], [lab.nodes[0]])["bmcs"][0]["node"] == "node2"
 
 
+def test_a_node_that_is_off_is_not_pinged(lab):
+    node1, node2 = lab.nodes[:2]
+    assert probe_request(lab, node1, [node1, node2])["ping"] == [str(nic.address) for nic in node2.interfaces]
+
+
 def answers(name: str = "healthy") -> FakeEngine:
     engine = FakeEngine(on=NODES)
     for node in NODES:

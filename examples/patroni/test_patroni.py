@@ -40,9 +40,10 @@ def install(lab):
 
 
 def has_standby(lab):
-    lab.node("app").wait_for_command(
-        "sh", "-c", "curl -sf db1:8008/sync || curl -sf db2:8008/sync", timeout=180
-    )
+    """After a restore, etcd still names the standby of before. So PostgreSQL is asked first."""
+    streams = f"{PSQL} -c 'SELECT sync_state FROM pg_stat_replication' | grep -x sync"
+    may_take_over = "curl -sf db1:8008/cluster | grep sync_standby"
+    lab.node("app").wait_for_command("sh", "-c", f"{streams} && {may_take_over}", timeout=180)
 
 
 pytestmark = pytest.mark.lab(file="lab.yaml", setup=install, ready=has_standby)

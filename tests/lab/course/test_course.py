@@ -45,15 +45,15 @@ def test_a_learner_who_fills_the_disk_comes_back_to_the_start(image: str, tmp_pa
     try:
         lab.up("--until", "nodes")
         lab("exercise", "day1/snapshot")
+        with_room = lab("check", "--quick", check=False)
         lab.on("node1", "dd", "if=/dev/zero", "of=/root/filler", "bs=1M", check=False)
         refused(
             lab.snapshot("restore", "fresh-nodes", check=False), HOST_LACKS, "/root/filler", fix="--no-save"
         )
-        # podman needs room for every command in a node, and there is none; that is told.
-        told = lab("check", "--quick", check=False)
-        assert told.rc == FAILED
-        assert "space left on device" in told.stdout
-        assert "labctl exercise day1/snapshot --reset" in told.stderr
+        # A command in a node needs no room, so the grade stays the same, and `status` names the full disk.
+        graded = lab("check", "--quick", check=False)
+        assert (graded.rc, graded.stdout) == (FAILED, with_room.stdout)
+        assert "No space left on the disk" in lab("status", check=False).stderr
         restart = ("exercise", "day1/snapshot", "--reset")
         refused(lab(*restart, check=False), HOST_LACKS, "/root/filler", fix="--no-save")
         lab(*restart, "--no-save")

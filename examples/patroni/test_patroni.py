@@ -41,7 +41,7 @@ def install(lab):
 
 def has_standby(lab):
     """After a restore, etcd still names the standby of before. So PostgreSQL is asked first."""
-    streams = f"{PSQL} -c 'SELECT sync_state FROM pg_stat_replication' | grep -x sync"
+    streams = f"{PSQL} -c 'SELECT sync_state FROM pg_stat_replication' | grep -x sync"  # noqa: S608
     may_take_over = "curl -sf db1:8008/cluster | grep sync_standby"
     lab.node("app").wait_for_command("sh", "-c", f"{streams} && {may_take_over}", timeout=180)
 

@@ -24,13 +24,27 @@ DC_IDLE = f'[ "$({_DC_STATE.format(limit=" --timeout=5s")})" = {S_IDLE} ]'
 # Succeeds if the next transition would run nothing on any node. Its graph need not be empty: with a blocked
 # resource it can have pseudo-actions, or a monitor that waits for a start that is not in it. crm_simulate
 # then fails after a complete report, and `crm_resource --wait` never ends (tools/crm_resource_runtime.c).
+# Exits with 2 if it would only move resources.
 NO_ACTIONS = """crm_simulate --live-check --simulate --output-as=xml 2>/dev/null | awk '
+  /<actions>/, /<.actions>/ { if (/_action / && !/ action="(move|migrate)"/) more_than_moves = 1 }
   /<transition>/, /<.transition>/ { if (/<(rsc|fencing|cluster)_action /) busy = 1 }
   /<revised_cluster_status/ { complete = 1 }
-  END { exit busy || !complete }'"""
+  END { exit !complete ? 1 : busy && !more_than_moves ? 2 : busy }'"""
+
+
+def _stays_idle(transition_delay: float) -> str:
+    polls = 3 + round(transition_delay / POLL_SECONDS)
+    return f"(for _ in $(seq {polls}); do sleep {POLL_SECONDS}; {DC_IDLE} || exit 1; done)"
+
+
+# With a placement-strategy, a finished transition can leave a state that the scheduler would rebalance. The
+# controller does not ask it before the next event, so such moves count only if the DC begins them.
+_STRATEGY, _DELAY = '@name="placement-strategy" and @value!="default"', '@name="transition-delay"'
+_STRATEGY_WITHOUT_DELAY = f"//crm_config[*/nvpair[{_STRATEGY}] and not(*/nvpair[{_DELAY}])]"
+MAY_REBALANCE = f"[ $? = 2 ] && cibadmin --query --xpath '{_STRATEGY_WITHOUT_DELAY}' >/dev/null 2>&1"
 # The simulation copies the CIB for each action, which takes minutes in a large transition, so it runs only
 # if the DC is idle.
-IDLE = f"{DC_IDLE} && {NO_ACTIONS} && {DC_IDLE}"
+IDLE = f"{DC_IDLE} && {{ {NO_ACTIONS} || {{ {MAY_REBALANCE} && {_stays_idle(0)}; }}; }} && {DC_IDLE}"
 
 
 def controller_state(output: str) -> str:
@@ -54,9 +68,7 @@ def dc_is_busy(node: CommandRunner) -> bool:
 
 def dc_stays_idle(node: CommandRunner, transition_delay: float, *, timeout: float) -> bool:
     """Cheap: whether the DC is idle for longer than a change can wait for its transition. Raises LabError."""
-    polls = 3 + round(transition_delay / POLL_SECONDS)
-    script = f"for _ in $(seq {polls}); do sleep {POLL_SECONDS}; {DC_IDLE} || exit 1; done"
-    return node.run(["sh", "-c", script], timeout=timeout, check=False).ok
+    return node.run(["sh", "-c", _stays_idle(transition_delay)], timeout=timeout, check=False).ok
 
 
 def is_idle(node: CommandRunner) -> bool:

@@ -6,8 +6,8 @@ import pytest
 
 from labctl.api.common.sandbox import pacemaker_sandbox
 from labctl.base.context import Context
-from labctl.pacemaker.idle import NO_ACTIONS
-from tests.rig.cib_states import cib, group, node, primitive, result
+from labctl.pacemaker.idle import MAY_REBALANCE, NO_ACTIONS
+from tests.rig.cib_states import cib, group, location, node, primitive, result
 from tests.rig.stopped_cases import STOPPED, app
 
 
@@ -46,3 +46,22 @@ def test_only_actions_that_can_run_count(image, case):
     script = f"cat >cib; export CIB_file=cib; crm_simulate -LRQ --save-graph graph; cat graph; {NO_ACTIONS}"
     found = sandbox.run(["sh", "-c", script], stdin=ET.tostring(root, "unicode"), timeout=60, check=False)
     assert ("<synapse" in found.stdout, found.ok) == (has_actions, is_idle)
+
+
+@pytest.mark.parametrize(
+    ("properties", "more", "may_rebalance"),
+    [
+        ({"placement_strategy": "utilization"}, [], True),
+        ({"placement_strategy": "balanced"}, [], True),
+        ({"placement_strategy": "utilization"}, [primitive("new")], False),
+        ({"placement_strategy": "utilization", "transition_delay": "5s"}, [], False),
+        ({"placement_strategy": "default"}, [], False),
+        ({}, [], False),
+    ],
+)
+def test_only_moves_under_a_placement_strategy_may_be_a_rebalancing(image, properties, more, may_rebalance):
+    root = cib(app(), location("app", "n2", 100), node("n1", result("app")), node("n2"), *more, **properties)
+    sandbox = pacemaker_sandbox(Context(), image.rpartition(":")[2])
+    script = f"cat >cib; export CIB_file=cib; {NO_ACTIONS}; {MAY_REBALANCE}"
+    found = sandbox.run(["sh", "-c", script], stdin=ET.tostring(root, "unicode"), timeout=60, check=False)
+    assert found.ok is may_rebalance

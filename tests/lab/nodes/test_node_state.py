@@ -73,7 +73,7 @@ KINDS = [
     attribute("maintenance", "true", "NODE maintenance", f"--node NODE{FQDN}"),
     Change(f"crm_resource --ban -r app -N NODE{FQDN}", "crm_resource --clear -r app", "resources.moved"),
     service("stop", "start", "ssh.service"),
-    service("disable", "enable", "pcsd"),  # ssh has an alias, whose return can reset its state (systemd#14141)
+    service("disable", "enable", "pcsd"),  # enabling ssh, which has an alias, can hit systemd#14141
     service("mask --runtime --now", "unmask --runtime ssh && systemctl start", "ssh"),
     Change("! systemd-run --wait --unit broken false", "systemctl reset-failed", "node.units NODE"),
     Change(

@@ -10,7 +10,9 @@ from labctl.pacemaker import idle
 from tests.fakes.engine import FakeEngine
 
 BUSY, IDLE = "S_TRANSITION_ENGINE", "S_IDLE"
-START = "<transition>\n<rsc_action op='start'/>\n</transition>\n"
+TRANSITION = "<transition>\n<rsc_action op='start'/>\n</transition>\n"
+START = f'<actions>\n<rsc_action action="start"/>\n</actions>\n{TRANSITION}'
+MOVE = f'<actions>\n<rsc_action action="move"/>\n</actions>\n{TRANSITION}'
 
 
 class ShellNode:
@@ -25,6 +27,7 @@ class ShellNode:
         tools = (
             'crmadmin() { [ "$2" = --dc_lookup ] || { head -n 1 states; sed -i 1d states; }; }\n'
             "crm_simulate() { cat simulation; }\n"
+            "cibadmin() { [ -e placement-strategy ]; }\n"
         )
         return run([*argv[:2], tools + argv[2]], cwd=self._directory, **options)
 
@@ -38,6 +41,14 @@ def test_only_the_exact_test_sees_a_change_before_its_transition(tmp_path):
     assert not idle.dc_is_busy(node)
     assert not idle.is_idle(node)
     assert idle.is_idle(ShellNode(tmp_path, [IDLE] * 2))
+
+
+def test_a_rebalancing_counts_only_if_the_dc_may_begin_it(tmp_path):
+    assert not idle.is_idle(ShellNode(tmp_path, [IDLE] * 5, MOVE))
+    (tmp_path / "placement-strategy").touch()
+    assert idle.is_idle(ShellNode(tmp_path, [IDLE] * 5, MOVE))
+    assert not idle.is_idle(ShellNode(tmp_path, [IDLE, IDLE, BUSY, IDLE, IDLE], MOVE))
+    assert not idle.is_idle(ShellNode(tmp_path, [IDLE] * 5, START))
 
 
 def test_the_wait_outlasts_a_transition_for_which_the_scheduler_has_no_more_actions(tmp_path):

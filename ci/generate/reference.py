@@ -123,7 +123,7 @@ does. When `./lab` becomes root, it passes on these, all variables that begin wi
 `TERM`, and the variables for proxies, certificates and registries.
 """
 MORE_EXIT_CODES = """\
-`exec`, `ssh`, `cp`, `podman`, `virsh` and `console` return the exit code of the program that they run.
+`exec`, `ssh`, `podman`, `virsh` and `console` return the exit code of the program that they run.
 """
 ERROR_CODES = """\
 ## Error codes

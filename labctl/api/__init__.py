@@ -11,6 +11,7 @@ if TYPE_CHECKING:
     from labctl.api import (
         agents,
         argument_types,
+        copies,
         down,
         evidence,
         families,
@@ -31,8 +32,9 @@ if TYPE_CHECKING:
 
 # The modules that Lab and the command line reach as attributes, e.g. api.logs.
 __all__ = [
-    "agents", "argument_types", "down", "evidence", "families", "faults", "forward", "logs", "node",
-    "power", "snapshots", "ssh_access", "status", "terminal", "validate", "wait_attempts", "waits", "why",
+    "agents", "argument_types", "copies", "down", "evidence", "families", "faults", "forward", "logs",
+    "node", "power", "snapshots", "ssh_access", "status", "terminal", "validate", "wait_attempts", "waits",
+    "why",
 ]  # fmt: skip
 
 if not TYPE_CHECKING:  # or a type checker would accept every misspelt name

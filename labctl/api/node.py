@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from labctl.api.argument_types import checked, require_type
 from labctl.api.common.handle import LabHandle, operation
+from labctl.api.copies import copy_between
 from labctl.api.terminal import transport_of
 from labctl.base import run
 from labctl.base.context import Context, cancellation
@@ -18,7 +19,8 @@ from labctl.base.errors import ActionFailed, CommandFailed, TimedOut, UsageError
 from labctl.base.run import RunResult
 from labctl.base.text import Text
 from labctl.base.wait import NotYet
-from labctl.lab.transport import SSH_FAILED, CopyEndpoint, marked
+from labctl.lab.copying import CopyEndpoint
+from labctl.lab.transport import SSH_FAILED, marked
 from labctl.nodes.engine import container_command
 from labctl.nodes.engine.base import State
 
@@ -245,14 +247,14 @@ class Node:
     @checked
     @operation
     def put(self, local: str | Path, remote: str) -> None:
-        """Copy a file or directory from the host to the node. Raises CommandFailed."""
-        self._copy(_on_host(local), CopyEndpoint(self._spec, remote))
+        """Copy a file or directory from the host to the node's disk. Raises CommandFailed, TimedOut."""
+        copy_between(self._lab, _on_host(local), CopyEndpoint(self.name, remote), COPY_SECONDS)
 
     @checked
     @operation
     def get(self, remote: str, local: str | Path) -> None:
-        """Copy a file or directory from the node to the host. Raises CommandFailed."""
-        self._copy(CopyEndpoint(self._spec, remote), _on_host(local))
+        """Copy a file or directory from the node to the host's disk. Raises CommandFailed, TimedOut."""
+        copy_between(self._lab, CopyEndpoint(self.name, remote), _on_host(local), COPY_SECONDS)
 
     @checked
     @operation
@@ -261,9 +263,6 @@ class Node:
         self._lab.require_running()
         with self._lab.engine() as engine:
             return engine.node(self.name).get(path)
-
-    def _copy(self, source: CopyEndpoint, target: CopyEndpoint) -> None:
-        run.run(transport_of(self._lab).copy(source, target), timeout=COPY_SECONDS)
 
     @checked
     def journal(self, *, unit: str | None = None, lines: int = 100) -> str:
@@ -305,4 +304,4 @@ def _in_session(argv: tuple[str, ...], user: str | None, env: Mapping[str, str] 
 
 
 def _on_host(path: str | Path) -> CopyEndpoint:
-    return CopyEndpoint(None, str(Path(path).absolute()))  # podman would read a:b as a container's path
+    return CopyEndpoint(None, str(Path(path).absolute()))  # so that "-" is a file

@@ -19,7 +19,6 @@ from labctl.base.text import Text
 from labctl.lab import record
 from labctl.lab.transport import (
     SSH_FAILED,
-    CopyEndpoint,
     Transport,
     in_container,
     marked,
@@ -216,50 +215,6 @@ def host_shell(lab: str) -> list[str]:
     # The interpreter's directory is added to PATH, because the command labctl is installed there.
     path = os.pathsep.join([os.environ.get("PATH", os.defpath), str(Path(sys.executable).parent)])
     return [*as_user, "env", f"LABCTL_LAB={lab}", f"PATH={path}", shell, "-i"]
-
-
-@operation
-def copy(lab: LabHandle, source: str, target: str) -> int:
-    """Copy between the host and a node, or between nodes. A path in a node is written NODE:PATH."""
-    return run.attach(_copy_command(transport_of(lab), source, target))
-
-
-@operation
-def copy_to_all(lab: LabHandle, source: str, target: str, on_line: OnLine) -> int:
-    """Copy to all nodes in parallel; target is written :PATH. Returns the highest exit code."""
-    transport = transport_of(lab)
-    if not target.startswith(":"):
-        raise UsageError(
-            Text("With --all, the target must have the form :PATH, not {target!r}.", target=target),
-            fix="labctl cp --all FILE :/root/",
-            code="cp.invalid_target",
-        )
-    names = [node.name for node in transport.lab.nodes]
-    code = _in_parallel({name: _copy_command(transport, source, name + target) for name in names}, on_line)
-    # Only a virtual machine has to be running, because podman can also copy into a stopped container.
-    if code != 0 and transport.lab.has_vms:
-        _report_stopped(lab, names)
-    return code
-
-
-def _copy_command(transport: Transport, source: str, target: str) -> list[str]:
-    """Return the command that copies between two paths, of which at least one has the form NODE:PATH."""
-
-    def location(text: str) -> CopyEndpoint:
-        """Parse NODE:PATH or a path on the host. A colon after a slash is part of a host's path."""
-        name, colon, path = text.partition(":")
-        if colon and "/" not in name:
-            return CopyEndpoint(transport.lab.node(name), path)
-        return CopyEndpoint(None, text)
-
-    ends = location(source), location(target)
-    if not any(end.node for end in ends):
-        raise UsageError(
-            Text("The source or the target must be in a node (NODE:PATH)."),
-            fix="labctl cp FILE node1:/root/",
-            code="cp.no_node",
-        )
-    return transport.copy(*ends)
 
 
 @operation

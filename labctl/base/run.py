@@ -263,10 +263,10 @@ def within(argv: Sequence[str | Path], terminal: int, *, env: Mapping[str, str] 
     return _popen(args, stdin=terminal, stdout=terminal, stderr=terminal, env=_environment(env, clean=False))
 
 
-def hung_up(process: Process) -> int:
-    """The exit code of a command whose terminal was closed. It is killed if it keeps running."""
+def hung_up(process: Process, seconds: float = CLEANUP_SECONDS) -> int:
+    """The exit code of a command whose terminal or socket was closed. It is killed after `seconds`."""
     try:
-        ended = process.wait(timeout=CLEANUP_SECONDS)
+        ended = process.wait(timeout=seconds)
     except subprocess.TimeoutExpired:
         kill_group(process)
         ended = process.wait()

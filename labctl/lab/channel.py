@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import abc
 import contextlib
 import os
 import socket
@@ -14,7 +15,6 @@ from labctl.base import run, syscalls
 from labctl.base.errors import ActionFailed
 from labctl.lab.transport import Transport
 from labctl.nodes.engine.container_command import ContainerCommand
-from labctl.nodes.engine.podman_exec import ContainerTerminal
 
 if TYPE_CHECKING:
     from labctl.labfile.model import NodeSpec
@@ -69,57 +69,79 @@ class HostTerminal:
         return run.hung_up(self._process)
 
 
-class SocketPipe:
-    """A command whose standard input and output are one socket."""
+class SocketPipe(abc.ABC):
+    """A command whose standard input and output are one socket.
 
-    _socket: socket.socket
+    errors: the end of its standard error, once the channel is closed.
+    """
 
-    def fileno(self) -> int:
-        return self._socket.fileno()
-
-    def resize(self, columns: int, rows: int) -> None:
-        """Do nothing, because a pipe has no terminal."""
-
-
-class HostPipe(SocketPipe):
-    """A process on the host."""
-
-    def __init__(self, argv: Sequence[str]) -> None:
-        self._socket, child_end = socket.socketpair()
-        with child_end:
-            duplex = ["sh", "-c", 'exec "$@" >&0', "sh", *argv]
-            self._process = run.spawn(duplex, log_file=Path(os.devnull), stdin=child_end.fileno())
-        self._socket.setblocking(False)
-
-    def close(self) -> int | None:
-        self._socket.close()
-        run.kill_group(self._process)
-        return run.hung_up(self._process)
-
-
-class ContainerPipe(SocketPipe):
-    """A command in a container. errors: the end of its standard error, once the channel is closed."""
-
-    def __init__(self, root: Path, name: str, argv: Sequence[str]) -> None:
-        """Start the command. root: the bubble's root directory. Raises ActionFailed."""
+    def __init__(self) -> None:
         self.errors = b""
         with contextlib.ExitStack() as files:
             self._socket, child_end = socket.socketpair()
             files.enter_context(self._socket)
             self._stderr = files.enter_context(os.fdopen(syscalls.memfd_create("stderr"), "rb"))
             with child_end:
-                streams = child_end.fileno(), child_end.fileno(), self._stderr.fileno()
-                self._command = ContainerCommand(root, name, argv, streams)
-            files.callback(self._command.close)
+                self._start(child_end.fileno(), self._stderr.fileno())
             self._files = files.pop_all()
         self._socket.setblocking(False)
 
-    def close(self) -> int | None:
+    @abc.abstractmethod
+    def _start(self, stream: int, stderr: int) -> None: ...
+
+    @abc.abstractmethod
+    def _finish(self, seconds: float | None) -> int | None:
+        """Wait for the exit code, and release the command."""
+
+    def fileno(self) -> int:
+        return self._socket.fileno()
+
+    def resize(self, columns: int, rows: int) -> None:  # noqa: B027 (no subclass has a terminal)
+        """Do nothing, because a pipe has no terminal."""
+
+    def end_input(self) -> None:
+        self._socket.shutdown(socket.SHUT_WR)
+
+    def close(self, seconds: float | None = None) -> int | None:
+        """seconds: how long the command may take to exit, if it needs longer than usual."""
         self._socket.close()
-        with self._files, contextlib.suppress(ActionFailed):  # the node went down before the command began
-            if self._command.has_exited(within_seconds=EXIT_SECONDS):
-                self._stderr.seek(0)
-                self.errors = self._stderr.read()[-MAX_ERROR_BYTES:]
+        with self._files:
+            code = self._finish(seconds)
+            self._stderr.seek(0)
+            self.errors = self._stderr.read()[-MAX_ERROR_BYTES:]
+        return code
+
+
+class HostPipe(SocketPipe):
+    """A process on the host. Closing the channel kills it."""
+
+    def __init__(self, argv: Sequence[str]) -> None:
+        self._argv = argv
+        super().__init__()
+
+    def _start(self, stream: int, stderr: int) -> None:
+        duplex = ["sh", "-c", 'exec "$@" >&0', "sh", *self._argv]
+        self._process = run.spawn(duplex, log_file=Path(f"/proc/self/fd/{stderr}"), stdin=stream)
+
+    def _finish(self, seconds: float | None) -> int | None:
+        return run.hung_up(self._process, seconds or 0)
+
+
+class ContainerPipe(SocketPipe):
+    """A command in a container."""
+
+    def __init__(self, root: Path, name: str, argv: Sequence[str]) -> None:
+        """Start the command. root: the bubble's root directory. Raises ActionFailed."""
+        self._root, self._name, self._argv = root, name, argv
+        super().__init__()
+
+    def _start(self, stream: int, stderr: int) -> None:
+        self._command = ContainerCommand(self._root, self._name, self._argv, (stream, stream, stderr))
+
+    def _finish(self, seconds: float | None) -> int | None:
+        # ActionFailed: the node went down before the command began.
+        with contextlib.closing(self._command), contextlib.suppress(ActionFailed):
+            if self._command.has_exited(within_seconds=seconds or EXIT_SECONDS):
                 return self._command.exit_code()
         return None
 
@@ -134,6 +156,8 @@ def open_channel(
     if node.runtime.transport == "podman":
         if size is None:
             return ContainerPipe(transport.bubble.root, node.name, argv)
+        from labctl.nodes.engine.podman_exec import ContainerTerminal  # podman-py is slow to import
+
         lab, api = transport.paths.lab, transport.paths.socket
         return ContainerTerminal(lab, api, node.name, argv, environment=TERMINAL_ENVIRONMENT, size=size)
     if size is None:

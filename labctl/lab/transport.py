@@ -1,4 +1,4 @@
-"""How a user's commands and files reach a node: ssh for VMs; the runtime or podman for containers.
+"""How a user's commands reach a node: ssh for VMs; the runtime or podman for containers.
 
 Unlike Engine.node(), these are host processes, so they can stream, use a terminal and be killed.
 """
@@ -9,8 +9,7 @@ import os
 import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass
-from pathlib import Path
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
 from labctl.base import run
 from labctl.base.errors import TimedOut
@@ -31,13 +30,6 @@ LOGIN_SECONDS = 60.0  # the sshd of a busy emulated VM is slow
 NETWORK_PROFILE = "/etc/profile.d/labctl-network.sh"  # written by labctl.lab.host_network, if needed
 # labctl/guest/scripts/end_command.py finds the command by this variable.
 MARKED = f'export LABCTL_EXEC="$1.$$"; shift; [ ! -s {NETWORK_PROFILE} ] || . {NETWORK_PROFILE}; exec "$@"'
-
-
-class CopyEndpoint(NamedTuple):
-    """A path in a node, or on the host if `node` is None."""
-
-    node: NodeSpec | None
-    path: str
 
 
 def root_at(lab: LabSpec, node: NodeSpec) -> str:
@@ -146,32 +138,6 @@ class Transport:
         ssh = [*self.bubble.enter("--net", "--pid"), "ssh", *ssh_options(self.paths)]
         options = ["-o", "BatchMode=yes", "-o", "ServerAliveInterval=15", "-e", "none"]
         return [*ssh, *options, "-tt" if terminal else "-T", root_at(self.lab, node), shlex.join(argv)]
-
-    def copy(self, source: CopyEndpoint, target: CopyEndpoint) -> list[str]:
-        """Return the host command that copies a file or directory: scp if the lab has VMs, else podman.
-
-        An endpoint without a node is a path on the host. scp runs in the lab's network namespace (`bubble`).
-        """
-        if self.lab.has_vms:
-            # -3: data passes through the host, so the nodes need not trust each other.
-            scp = [*self.bubble.enter("--net"), "scp", "-3", "-r", "-p", *ssh_options(self.paths)]
-            return [*scp, self._scp_argument(source), self._scp_argument(target)]
-        local = Path(target.path)
-        # podman cp refuses a device or a pipe, and replaces a symlink to a file, even /dev/stdout.
-        is_existing_file = local.exists() and not local.is_dir()
-        is_special_file = is_existing_file and (local.is_symlink() or not local.is_file())
-        if source.node and not target.node and is_special_file:
-            # Write through a shell redirection instead, which opens the existing target.
-            path = str(Path("/", source.path))  # as for podman cp, a relative path starts at the root
-            cat = self.command(source.node, ["cat", "--", path], stdin=False)
-            return ["sh", "-c", 'to=$1; shift; exec "$@" >"$to"', "sh", target.path, *cat]
-        ends = [f"{end.node.name}:{end.path}" if end.node else end.path for end in (source, target)]
-        return podman_client(self.paths, "cp", *ends)
-
-    def _scp_argument(self, endpoint: CopyEndpoint) -> str:
-        if endpoint.node:
-            return f"{root_at(self.lab, endpoint.node)}:{endpoint.path}"
-        return str(Path(endpoint.path).absolute())
 
     def reaches(self, node: NodeSpec) -> bool:
         """Whether command() can reach the node. A VM may refuse ssh while its guest agent still works.

@@ -30,7 +30,11 @@ def cp(
         bool, typer.Option("--all", help="Copy to all nodes. Write TARGET as :PATH.")
     ] = False,
 ) -> int:
-    """Copy files between the host and a node, or between nodes."""
+    """Copy files between the host and a node, or between nodes.
+
+    A directory is copied with its content. When the command returns, the copy is on the target's disk. A copy
+    that is cut off fails and leaves the old files.
+    """
     if everywhere:
-        return api.terminal.copy_to_all(open_lab(lab), source, target, console.node_line)
-    return api.terminal.copy(open_lab(lab), source, target)
+        return api.copies.copy_to_all(open_lab(lab), source, target, console.node_line)
+    return api.copies.copy(open_lab(lab), source, target)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Mapping
 from pathlib import Path
 
 LOADER = (
@@ -29,3 +30,8 @@ def command(modules: tuple[str, ...], argument: object) -> list[str]:
     start = "import os; exec(os.environ.pop('labctl_loader'))"
     settings = (f"labctl_{name}={value}" for name, value in (variables | {"loader": LOADER}).items())
     return ["env", "MALLOC_ARENA_MAX=1", *settings, "python3", "-I", "-S", "-c", start, " ".join(modules)]
+
+
+def with_arguments(name: str, arguments: Mapping[str, object], *, python: str = "python3") -> list[str]:
+    """The command that runs one of these files with JSON as its argument, and file names in UTF-8."""
+    return [python, "-I", "-S", "-X", "utf8", "-c", source(name), json.dumps(arguments)]

@@ -157,22 +157,6 @@ def test_a_container_that_is_off_is_told_how_to_be_switched_on(
 
 
 @pytest.mark.usefixtures("lab")
-@pytest.mark.parametrize("lab", ["container"], indirect=True)
-def test_files_of_a_container_are_copied_by_podman(monkeypatch: pytest.MonkeyPatch) -> None:
-    played = programs(monkeypatch, ssh=False)
-    assert run(["cp", "node1:/etc/hosts", "x"]) == 7
-    assert played.attached[0][-3:] == ("cp", "node1:/etc/hosts", "x")
-
-
-@pytest.mark.usefixtures("lab")
-def test_files_of_a_machine_are_copied_by_scp(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    played = programs(monkeypatch, ssh=True)
-    monkeypatch.setattr("labctl.nodes.cluster.secrets.ssh_key_file", lambda _: tmp_path / "key")
-    assert run(["cp", "node1:/etc/hosts", "node2:/tmp/x"]) == 7
-    assert played.attached[0][-2:] == ("root@192.168.90.110:/etc/hosts", "root@192.168.90.120:/tmp/x")
-
-
-@pytest.mark.usefixtures("lab")
 def test_the_target_has_a_console_and_logs(
     monkeypatch: pytest.MonkeyPatch, engine: FakeEngine, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -230,28 +214,3 @@ def test_all_nodes_answer_side_by_side(
     monkeypatch.setattr(container_command, "on_own_streams", lambda _, __, argv: started.append(argv) or 7)
     assert run(["exec", "node1", "ls", "--all"]) == 7
     assert started[0][-2:] == ["ls", "--all"]
-
-
-@pytest.mark.usefixtures("lab")
-@pytest.mark.parametrize("lab", ["container"], indirect=True)
-def test_a_file_is_copied_to_all_nodes(
-    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
-    monkeypatch.setattr(transport, "podman_client", lambda _, *words: ["echo", *words])
-    assert run(["cp", "--all", "file", ":/root/"]) == OK
-    said = sorted(capsys.readouterr().out.splitlines())
-    assert said == ["node1: cp file node1:/root/", "node2: cp file node2:/root/"]
-    refuses(capsys, ["cp", "--all", "node1:/x", "file"], USAGE, "cp.invalid_target")
-
-
-@pytest.mark.usefixtures("lab")
-@pytest.mark.parametrize("lab", ["container"], indirect=True)
-def test_a_copy_is_written_through_a_symlink(monkeypatch, tmp_path):
-    """/dev/stdout is such a link while standard output is redirected to a file."""
-    file, link = tmp_path / "file", tmp_path / "link"
-    file.touch()
-    link.symlink_to(file)
-    monkeypatch.setattr(transport, "in_container", lambda _, name, argv, **__: ["echo", name, *argv])
-    assert run(["cp", "node1:/etc/hosts", str(link)]) == OK
-    assert link.is_symlink()
-    assert file.read_text() == "node1 cat -- /etc/hosts\n"

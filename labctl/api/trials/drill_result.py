@@ -72,8 +72,11 @@ class DrillFault(Result):
         default=False, description="That outage had not ended, so it is longer than `gap`."
     )
     whole: float | None = Field(description="All nodes and resources were back.")
-    lost: list[int] = Field(description="Acknowledged writes that were missing after this fault.")
+    lost: list[int] = Field(description="Acknowledged or earlier writes that were missing after this fault.")
     twice: list[ResourceOverlap]
+    brief_overlaps: list[ResourceOverlap] = Field(
+        default_factory=list, description="With `--leader`: two nodes led, but too briefly to fail the drill."
+    )
     overpromoted: list[PromotionExcess]
     missing: list[str] = Field(description="Nodes that did not rejoin.")
     switched_on: list[str] = Field(description="Nodes that the drill powered on after fencing left them off.")
@@ -113,6 +116,7 @@ class DrillFault(Result):
             whole=_rounded(measured.healthy_after),
             lost=list(measured.lost),
             twice=_with_rounded_seconds(measured.overlaps),
+            brief_overlaps=_with_rounded_seconds(measured.brief_overlaps),
             overpromoted=_with_rounded_seconds(measured.excesses),
             missing=list(measured.missing),
             switched_on=list(measured.switched_on),
@@ -169,7 +173,7 @@ class DrillResult(CheckReport):
     figures: DrillFigures
     acknowledged: int = Field(description="Acknowledged writes, or successful probes.")
     writes_checked: bool = Field(description="The stored numbers were read; else `lost` says nothing.")
-    lost: int = Field(description="Acknowledged writes that the last read did not find.")
+    lost: int = Field(description="Acknowledged or earlier writes that the last read did not find.")
     unknown: int = Field(
         description="Requests that failed or never ended. Such a write may be stored or not."
     )

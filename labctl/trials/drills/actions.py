@@ -7,11 +7,12 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
-from labctl.base.deadline import scaled
-from labctl.base.errors import LabError
+from labctl.base.deadline import Deadline, scaled
+from labctl.base.errors import ActionFailed, LabError, TimedOut
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text, printable
 from labctl.base.threads import in_parallel
+from labctl.base.wait import wait_until
 from labctl.bubble.faults import client
 from labctl.bubble.faults.base import LabConnection
 from labctl.bubble.faults.record import Fault
@@ -28,6 +29,7 @@ from labctl.trials.drills.takeover import Takeover, TakeoverRule
 from labctl.trials.drills.watchlist import Watchlist, resource_of
 
 MAX_SECONDS = 300.0  # the longest duration of a fault
+HOLD_POLL_SECONDS = 1.0
 REJOIN_COMMAND_SECONDS = 600.0
 STOP = ("systemctl", "stop", "pacemaker", "corosync")
 MAINTENANCE = ("crm_attribute", "--type", "crm_config", "--name", "maintenance-mode")
@@ -95,13 +97,21 @@ class ClusterActions:
 
     @contextlib.contextmanager
     def fault(self, fault: Fault) -> Iterator[None]:
-        """Keep a fault active during the block. It expires by itself if this process is killed."""
+        """Keep a fault active during the block. It expires by itself if this process is killed.
+
+        Raises ActionFailed if it has expired in the block, whose observations are then worthless.
+        """
         if KINDS[fault.kind].lasts:
             fault = replace(fault, seconds=scaled(MAX_SECONDS, self.members.engine))
         injected = client.inject(self._connection, fault)
         self.began, self.has_hit = injected.since, True  # `since` excludes the validation time
         try:
             yield
+            if injected.left == 0:
+                message = Text(
+                    "It expired after {seconds:.0f} s, before the service had settled.", seconds=fault.seconds
+                )
+                raise ActionFailed(message)
         finally:
             self.healed = time.time()
             self.waiting(Text("the fault to be healed"))
@@ -110,7 +120,7 @@ class ClusterActions:
                 self.paths, [injected.id], timeout_factor=timeout_factor, on_poll=self.power_restorer()
             )
 
-    def observe_takeover(self, rule: TakeoverRule) -> None:
+    def observe_takeover(self, rule: TakeoverRule) -> Takeover:
         """Record whether the service runs and replies as the rule requires. Call this during the fault."""
         takeover = self.observer.await_takeover(rule, self.began or 0.0)
         if takeover.nodes and (failure := self.client_failure()) is not None:
@@ -118,6 +128,15 @@ class ClusterActions:
             causes = (Text("the last request gave: {output}", output=output),) if output else ()
             takeover = replace(takeover, responded=False, causes=causes)
         self.takeover = takeover
+        return takeover
+
+    def hold_fault(self, seconds: float, *, unless: Callable[[], bool]) -> None:
+        """Let this much time pass, or less if the condition becomes true."""
+        deadline = Deadline(seconds, self.members.engine)
+        what = Text("{seconds:.0f} s more of the fault", seconds=deadline.seconds)
+        self.waiting(what)
+        with contextlib.suppress(TimedOut):
+            wait_until(what, unless, timeout=deadline, every=HOLD_POLL_SECONDS)
 
     def await_reaction(self) -> None:
         self.observer.await_reaction(self.began or 0.0)

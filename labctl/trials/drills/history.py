@@ -65,17 +65,18 @@ class RequestLog:
 
 @dataclass(frozen=True)
 class WriteCheck:
-    """lost: acknowledged, but not stored.  unexpected: stored, but never sent."""
+    """lost: acknowledged or read earlier, but not stored.  unexpected: stored, but never sent."""
 
     lost: tuple[int, ...] = ()
     unexpected: tuple[int, ...] = ()
 
 
 def check_writes(history: Sequence[ClientRequest], stored: Set[int], earlier: Set[int]) -> WriteCheck:
-    """Compare the writes with the numbers that a later read has found. earlier: those before the drill."""
-    lost = [request.number for request in history if request.acknowledged and request.number not in stored]
+    """Compare the writes with the numbers that a later read has found. earlier: those of earlier reads."""
+    acknowledged = {request.number for request in history if request.acknowledged}
+    lost = (acknowledged | earlier) - stored
     unexpected = stored - earlier - {request.number for request in history}
-    return WriteCheck(tuple(lost), tuple(sorted(unexpected)))
+    return WriteCheck(tuple(sorted(lost)), tuple(sorted(unexpected)))
 
 
 def longest_outage(history: Iterable[ClientRequest], begin: float, end: float) -> Gap:

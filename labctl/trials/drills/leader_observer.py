@@ -4,138 +4,218 @@ from __future__ import annotations
 
 import contextlib
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
+from typing import TypeVar
 
-from labctl.base.deadline import Deadline, scaled
-from labctl.base.errors import ActionFailed, TimedOut
+from labctl.base.deadline import Deadline, WallSeconds, scaled
+from labctl.base.errors import ActionFailed, LabError, TimedOut
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
 from labctl.diagnose.ledger import Gap
-from labctl.trials.drills.client_site import ClientSite, describe_output
+from labctl.trials.drills import leaders
+from labctl.trials.drills.leader_poller import LeaderPoller
+from labctl.trials.drills.leaders import LeaderSample, Tenure
 from labctl.trials.drills.members import Members
 from labctl.trials.drills.observer import REJOIN_SECONDS, WaitAnnouncer
 from labctl.trials.drills.rounds import Round
-from labctl.trials.drills.settings import DrillSettings
+from labctl.trials.drills.running_services import (
+    ServicesByNode,
+    describe_loss,
+    not_returned,
+    running_services,
+)
 from labctl.trials.drills.takeover import Takeover, TakeoverRule
 
-COMMAND_SECONDS = 10.0
-POLL_SECONDS = 1.0
+T = TypeVar("T")
+
 READY_SECONDS = 30.0
 ELECTION_SECONDS = 60.0  # twice the default lifetime of Patroni's leader key; --max-outage extends it
 MAX_ELECTION_SECONDS = 240.0
 REACTION_SECONDS = 30.0  # a fault that need not move the leader lasts this long
+TAKEOVER_SECONDS = 3.0  # a node has taken over once it has led this long
 STEADY_SECONDS = 10.0  # a node that returns may take the lead; Patroni's loop runs this often by default
+OVERLAP_SECONDS = 5.0  # for a deposed leader to step down (docs/adr/0095-two-leaders.md)
+SERVICES_POLL_SECONDS = 1.0
 
 
 class LeaderObserver:
-    """A ClusterObserver. The command may print a node's name, host name or address.
-
-    Its exit code is ignored, because a loop over the nodes ends with that of its last test.
-    """
+    """A ClusterObserver. max_outage: the user's limit, which extends the time for an election."""
 
     def __init__(
-        self, members: Members, site: ClientSite, settings: DrillSettings, waiting: WaitAnnouncer
+        self, members: Members, poller: LeaderPoller, waiting: WaitAnnouncer, max_outage: float | None = None
     ) -> None:
-        self._members, self._site, self._command, self._waiting = members, site, settings.leader, waiting
-        self._election_seconds = min(max(ELECTION_SECONDS, settings.max_outage or 0), MAX_ELECTION_SECONDS)
-        self._nodes_by_name = {
-            name: node.name
-            for node in map(members.full_lab.node, members.names)
-            for name in (node.name, node.hostname, *(str(interface.address) for interface in node.interfaces))
-        }
+        self._members, self._poller, self._waiting = members, poller, waiting
+        self._election_seconds = min(max(ELECTION_SECONDS, max_outage or 0), MAX_ELECTION_SECONDS)
         self._origin = ""
-        self._output = ""  # of the command's last run
-        self._not_booted: tuple[str, ...] = ()
+        self._services: ServicesByNode = {}  # before the fault
+        self._missing: tuple[str, ...] = ()  # the nodes that await_healthy() has waited for without success
+        self._causes: tuple[str, ...] = ()
 
     def begin_round(self) -> tuple[str, ...]:
-        self._origin = self._await_leader(Text("a leader"), lambda _: True, READY_SECONDS)
-        if not self._origin:
+        since = time.time()
+        tenure = self._await(Text("a leader"), leaders.sole_tenure, since, READY_SECONDS)
+        if tenure is None:
             raise ActionFailed(
                 Text(
                     "The command of --leader does not print exactly one of these nodes: {nodes}.",
                     nodes=", ".join(self._members.names),
                 ),
-                details=self._output,
+                details=self._last_output(),
                 code="drill.no_leader",
             )
+        self._origin, self._services = tenure.node, running_services(self._members)
         return (self._origin,)
 
     def locate_service(self) -> tuple[str, ...]:
-        result = self._site.run(self._command, timeout=COMMAND_SECONDS)
-        self._output = describe_output(result)
-        named = {self._nodes_by_name.get(word, "") for word in result.stdout.split()}
-        return tuple(named) if not result.timed_out and len(named) == 1 and "" not in named else ()
+        """An election may be under way. A former leader that has not stepped down yet does not count."""
 
-    def _await_leader(self, what: str, accepts: Callable[[str], bool], timeout: float) -> str:
-        """Return the first leader that is accepted; "" after the timeout."""
+        def printed(samples: Sequence[LeaderSample]) -> tuple[str, ...]:
+            return samples[-1].leaders if samples else ()
+
+        nodes = self._await(Text("a leader"), printed, time.time(), STEADY_SECONDS) or ()
+        return tuple(node for node in nodes if node != self._origin) or nodes
+
+    def _await(
+        self, what: str, found_in: Callable[[Sequence[LeaderSample]], T | None], since: float, timeout: float
+    ) -> T | None:
+        """Return the first true result for the samples after `since`; None after the timeout."""
         self._waiting(what)
+        deadline = Deadline(timeout, self._members.engine)
         with contextlib.suppress(TimedOut):
-            return wait_until(
-                what,
-                lambda: next(filter(accepts, self.locate_service()), None),
-                timeout=Deadline(timeout, self._members.engine),
-                every=POLL_SECONDS,
-            )
-        return ""
+            return wait_until(what, lambda: found_in(self._poller.samples(since)), timeout=deadline)
+        return None
+
+    def _last_output(self) -> str:
+        samples = self._poller.samples(0.0)
+        return samples[-1].output if samples else Text("no output")
+
+    def _quoted_output(self) -> str:
+        return Text("the command of --leader gave: {output}", output=self._last_output())
+
+    # While the fault lasts.
 
     def await_takeover(self, rule: TakeoverRule, began: float) -> Takeover:
         candidates, has_quorum = leader_candidates(rule, self._members.names)
         if self._origin in candidates:  # it is still printed before the cluster has noticed anything
             self.await_reaction(began)
-        what = Text("a leader on {nodes}", nodes=", ".join(candidates))
-        leader = self._await_leader(
-            what, candidates.__contains__, self._election_seconds if has_quorum else 0
-        )
-        if leader:
-            return Takeover(self._origin, (leader,), at=None if leader == self._origin else time.time())
-        cause = Text("the command of --leader gave: {output}", output=self._output)
-        return Takeover(self._origin, lacked_quorum=not has_quorum, causes=(cause,))
 
-    def await_reaction(self, began: float) -> None:  # noqa: ARG002
-        self._await_leader(
-            Text("the cluster to react"), lambda leader: leader != self._origin, REACTION_SECONDS
-        )
+        def current(samples: Sequence[LeaderSample]) -> Tenure | None:
+            lasting = self._lasting_tenures(samples, candidates)
+            return next((tenure for tenure in lasting if tenure.until == samples[-1].end), None)
+
+        what = Text("a leader on {nodes}", nodes=", ".join(candidates))
+        tenure = self._await(what, current, began, self._election_seconds if has_quorum else 0)
+        samples = self._poller.samples(began)
+        if tenure is None:
+            was_printed = bool(leaders.tenures(samples, candidates))
+            cause = Text("the new leader did not stay") if was_printed else self._quoted_output()
+            return Takeover(self._origin, lacked_quorum=not has_quorum, causes=(cause,))
+        if rule.sides and has_quorum and self._is_mostly_absent(samples, candidates):
+            return Takeover(self._origin, causes=(Text("the leader was absent most of the time"),))
+        if tenure.node == self._origin:
+            return Takeover(self._origin, (tenure.node,))
+        successors = [node for node in candidates if node != self._origin]
+        return Takeover(self._origin, (tenure.node,), at=self._lasting_tenures(samples, successors)[0].since)
+
+    def _is_mostly_absent(self, samples: Sequence[LeaderSample], nodes: Collection[str]) -> bool:
+        """Whether none of the nodes has led for most of the time since the first one took over."""
+        since, end = self._lasting_tenures(samples, nodes)[0].since, samples[-1].end
+        gaps = leaders.absences([sample for sample in samples if sample.end >= since], nodes, end)
+        return 2 * sum(gap.seconds for gap in gaps) > end - since
+
+    def _lasting_tenures(self, samples: Sequence[LeaderSample], nodes: Collection[str]) -> list[Tenure]:
+        seconds = scaled(TAKEOVER_SECONDS, self._members.engine)
+        return [tenure for tenure in leaders.tenures(samples, nodes) if tenure.seconds >= seconds]
+
+    def await_reaction(self, began: float) -> None:
+        def has_moved(samples: Sequence[LeaderSample]) -> bool:
+            return any(set(sample.leaders) - {self._origin} for sample in samples)
+
+        remaining = began + scaled(REACTION_SECONDS, self._members.engine) - time.time()
+        self._await(Text("the cluster to react"), has_moved, began, WallSeconds(max(0.0, remaining)))
 
     def is_idle(self) -> bool:
         """A leader does not show whether its stack is still recovering."""
         return False
 
+    # After the fault.
+
     def await_healthy(self, on_poll: Callable[[], None]) -> float | None:
         self._waiting(Text("all nodes to finish booting"))
-        self._not_booted = self._members.await_booted(
+        self._causes = ()
+        self._missing = self._members.await_booted(
             self._members.names, timeout=REJOIN_SECONDS, on_poll=on_poll
         )
-        return None if self._not_booted else self._await_steady_leader()
+        if self._missing or not self._await_services():
+            return None
+        tenure = self._await_steady_leader()
+        # A service that fails soon after its start is found by the second look.
+        return tenure.since if tenure and self._await_services() else None
 
-    def _await_steady_leader(self) -> float | None:
-        """Wait until one node has led for STEADY_SECONDS, and return since when; None after the timeout."""
-        steady_seconds = scaled(STEADY_SECONDS, self._members.engine)
-        last, since = "", 0.0
+    def _await_services(self) -> bool:
+        """Wait until all that ran before the fault runs again, and return whether it does."""
+        what = Text("the services that ran before the fault")
 
-        def is_steady(leader: str) -> bool:
-            nonlocal last, since
-            if leader != last:
-                last, since = leader, time.time()
-            return time.time() - since >= steady_seconds
+        def have_returned() -> bool:
+            try:
+                lost = not_returned(self._services, running_services(self._members))
+            except LabError as error:  # a node may be rebooting
+                self._missing, self._causes = (), (error.message,)
+                return False
+            self._missing, self._causes = tuple(lost), tuple(map(describe_loss, lost, lost.values()))
+            if lost:
+                self._waiting(what)
+            return not lost
+
+        deadline = Deadline(self._election_seconds, self._members.engine)
+        with contextlib.suppress(TimedOut):
+            return wait_until(what, have_returned, timeout=deadline, every=SERVICES_POLL_SECONDS)
+        return False
+
+    def _await_steady_leader(self) -> Tenure | None:
+        """Wait until every run of the command has printed one and the same node for STEADY_SECONDS."""
+        since, steady_seconds = time.time(), scaled(STEADY_SECONDS, self._members.engine)
+
+        def steady(samples: Sequence[LeaderSample]) -> Tenure | None:
+            tenure = leaders.sole_tenure(samples)
+            return tenure if tenure and tenure.seconds >= steady_seconds else None
 
         timeout = self._election_seconds + STEADY_SECONDS
-        return since if self._await_leader(Text("a steady leader"), is_steady, timeout) else None
+        tenure = self._await(Text("a steady leader"), steady, since, timeout)
+        if tenure is None:
+            self._causes = (self._why_unsteady(self._poller.samples(since)),)
+        return tenure
+
+    def _why_unsteady(self, samples: Sequence[LeaderSample]) -> str:
+        printed = {sample.leaders for sample in samples}
+        if len(printed) <= 1 or any(len(nodes) > 1 for nodes in printed):
+            return self._quoted_output()
+        if () in printed:
+            return Text(
+                "the command of --leader printed no leader in {absent} of {count} runs",
+                absent=sum(not sample.leaders for sample in samples),
+                count=len(samples),
+            )
+        return Text("the leader keeps changing")
 
     def measure(self, measured: Round) -> Round:
+        if overlap := leaders.overlap(self._poller.samples(measured.began)):
+            if overlap.seconds > scaled(OVERLAP_SECONDS, self._members.engine):
+                measured = replace(measured, overlaps=(overlap,))
+            else:
+                measured = replace(measured, brief_overlaps=(overlap,))
         if measured.healthy_after is not None or measured.interrupted or measured.rejoin_error:
             return measured
-        if self.locate_service():
-            cause = Text("the leader keeps changing")
-        else:
-            cause = Text("the command of --leader gave: {output}", output=self._output)
-        return replace(measured, missing=self._not_booted, causes=() if self._not_booted else (cause,))
+        return replace(measured, missing=self._missing, causes=self._causes)
 
     def outage(self, measured: Round, end: float) -> Gap:
         takeover = measured.takeover
         if takeover and not takeover.nodes:
             return Gap(measured.began, end)
-        return Gap(measured.began, takeover.at if takeover and takeover.at else measured.began)
+        until_takeover = Gap(measured.began, takeover.at if takeover and takeover.at else measured.began)
+        absences = leaders.absences(self._poller.samples(measured.began), self._members.names, end)
+        return max([until_takeover, *absences], key=lambda gap: gap.seconds)
 
     def forget_failures(self) -> None:
         """Only Pacemaker remembers failures."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from labctl.base.errors import LabError
+from labctl.base.not_judged import NotJudged
 from labctl.diagnose.ledger import Run
 from labctl.trials.drills.history import ClientRequest, WriteCheck
 from labctl.trials.drills.rounds import Round
@@ -21,6 +22,7 @@ class DrillOutcome:
     has_client: whether a client used the service.
     history: that client's requests.
     writes: None if the stored numbers were not read.
+    writes_not_judged: why it proves nothing that none of them is lost.
     interleaved: where two instances of the built-in service wrote at the same time.
     read_error: why the stored numbers could not be read.
     left: why the cleanup failed.
@@ -36,6 +38,7 @@ class DrillOutcome:
     has_client: bool = False
     history: tuple[ClientRequest, ...] = ()
     writes: WriteCheck | None = None
+    writes_not_judged: NotJudged | None = None
     interleaved: tuple[Run, ...] = ()
     interrupted: bool = False
     read_error: str = ""

@@ -35,7 +35,8 @@ class Round:
     causes: why they did not, as clauses.
     rejoin_error: why the user's command could not rejoin a node.
     switched_on: the nodes that the drill powered on because fencing left them off.
-    lost: the acknowledged writes that were missing after this fault.
+    lost: the writes that were missing after this fault.
+    brief_overlaps: a deposed leader has stepped down soon enough. `overlaps` has those that lasted.
     unresponsive: the service was running again but did not reply.
     takeover: None if the fault does not require one.
     interrupted: the drill ended before the cluster had recovered.
@@ -64,6 +65,7 @@ class Round:
     rejoin_error: str = ""
     lost: tuple[int, ...] = ()
     overlaps: tuple[ResourceOverlap, ...] = ()
+    brief_overlaps: tuple[ResourceOverlap, ...] = ()
     excesses: tuple[PromotionExcess, ...] = ()
     unresponsive: bool = False
     takeover: Takeover | None = None

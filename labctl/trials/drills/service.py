@@ -20,7 +20,6 @@ from labctl.base.wait import wait_until
 from labctl.diagnose.ledger import Run
 from labctl.guest import scripts
 from labctl.nodes.engine.base import UNITS, WANTS, File, at_boot
-from labctl.nodes.engine.flush import flush_system_disks
 from labctl.nodes.engine.timeout_factor import ClusterTimeouts
 from labctl.nodes.storage import saveconfig
 from labctl.nodes.storage.base import NONE
@@ -76,7 +75,6 @@ def install(members: Members, evidence: Mapping[str, Sequence[str]]) -> None:
         members.on(node, "sh", "-c", f"systemctl daemon-reload && systemctl start {UNIT}")
 
     in_parallel(install_on, members.traced)
-    flush_system_disks(members.engine, members.traced)  # the first fault may be a power loss
 
 
 def uninstall(members: Members) -> None:

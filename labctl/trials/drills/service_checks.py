@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from labctl.base.paths import lab_flag
 from labctl.base.text import Joined, Text
-from labctl.diagnose.checks.result import CheckResult, failed, judged, passed, skipped
+from labctl.diagnose.checks.result import CheckResult, failed, judged, not_judged, passed, skipped
 from labctl.trials.drills.check_texts import (
     CUT_SHORT,
     abbreviated,
@@ -118,12 +120,21 @@ def check_stored_writes(outcome: DrillOutcome) -> CheckResult:
         return skipped(check, None, Text("lost writes cannot be detected without --write and --read"))
     counts = {"acknowledged": outcome.acknowledged, "unknown": outcome.unknown}
     problems = [] if outcome.acknowledged else [Text("the service acknowledged no writes")]
-    if writes.lost:
+    acknowledged = {request.number for request in outcome.history if request.acknowledged}
+    if lost := [number for number in writes.lost if number not in acknowledged]:
+        problems.append(
+            Text(
+                "{count} numbers that an earlier read had found are lost: {numbers}",
+                count=len(lost),
+                numbers=_as_ranges(lost),
+            )
+        )
+    if lost := [number for number in writes.lost if number in acknowledged]:
         problems.append(
             Text(
                 "{count} of {acknowledged} acknowledged writes are lost: {numbers}",
-                count=len(writes.lost),
-                numbers=_as_ranges(writes.lost),
+                count=len(lost),
+                numbers=_as_ranges(lost),
                 **counts,
             )
         )
@@ -132,6 +143,8 @@ def check_stored_writes(outcome: DrillOutcome) -> CheckResult:
         problems.append(Text("these numbers are stored, but were never written: {numbers}", numbers=numbers))
     if problems:
         return failed(check, None, Joined("; ", problems), f"labctl logs target{flag}" if is_built_in else "")
+    if outcome.writes_not_judged:
+        return not_judged(check, None, outcome.writes_not_judged)
     return passed(
         check,
         None,
@@ -142,7 +155,7 @@ def check_stored_writes(outcome: DrillOutcome) -> CheckResult:
     )
 
 
-def _as_ranges(numbers: tuple[int, ...]) -> str:
+def _as_ranges(numbers: Sequence[int]) -> str:
     ranges: list[list[int]] = []
     for number in numbers:
         if ranges and ranges[-1][1] == number - 1:

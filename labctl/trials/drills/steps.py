@@ -18,7 +18,9 @@ from labctl.trials.drills.takeover import TakeoverRule
 
 COMMAND_SECONDS = 60.0
 MOMENT_SECONDS = 3.0  # for a failure that the cluster must ignore
-UNFENCED_SECONDS = 8.0  # added to a split without fencing
+# After the takeover. An isolated primary may refuse writes at first, and accept them after a timeout: 10 s
+# by default in the semi-synchronous replication of MariaDB and MySQL (rpl_semi_sync_master_timeout).
+SPLIT_SECONDS = 30.0
 CIB = "/var/lib/pacemaker/cib"
 
 
@@ -40,12 +42,21 @@ def split(actions: ClusterActions, step: DrillStep) -> None:
 
 
 def _cut(actions: ClusterActions, rule: TakeoverRule) -> None:
-    """Without fencing both sides live on, and need time to act and to be sampled."""
+    """Split the network. Unless fencing resets one side, hold the split, and judge the service again."""
     members = actions.members
+    boots = members.boots()
+
+    def is_one_side_fenced() -> bool:
+        if not members.has_pacemaker:  # in another stack, a node that reboots may lead its side again
+            return False
+        now = members.boots()
+        return any(all(now.get(node) != boots.get(node) for node in side) for side in rule.sides)
+
     with actions.fault(Fault("cut", between="/".join(map(",".join, rule.sides)))):
-        actions.observe_takeover(rule)
-        if members.has_pacemaker and (view := members.roster.view) and view.stonith is False:
-            cancellation().sleep(scaled(UNFENCED_SECONDS, members.engine))
+        takeover = actions.observe_takeover(rule)
+        if takeover.succeeded and not is_one_side_fenced():
+            actions.hold_fault(SPLIT_SECONDS, unless=is_one_side_fenced)
+            actions.observe_takeover(rule)
 
 
 def power_off(actions: ClusterActions, step: DrillStep) -> None:

@@ -12,15 +12,20 @@ from labctl.base.deadline import WallSeconds
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.paths import LabPaths, lab_flag
 from labctl.base.text import ProgressCallback, Text
+from labctl.base.threads import ThreadPool, in_parallel
 from labctl.bubble.start import Bubble
 from labctl.diagnose.ledger import Gap
 from labctl.lab.transport import Transport
 from labctl.nodes.engine import unsynced_writes
+from labctl.nodes.engine.flush import flush_shared_disks, flush_system_disks
+from labctl.nodes.storage.base import NONE
 from labctl.trials.drills import pacemaker_setup, stored_numbers
 from labctl.trials.drills.actions import ClusterActions
 from labctl.trials.drills.client_site import ClientSite
 from labctl.trials.drills.history import check_writes, longest_outage
+from labctl.trials.drills.kept_writes import KeptWrites
 from labctl.trials.drills.leader_observer import LeaderObserver
+from labctl.trials.drills.leader_poller import LeaderPoller
 from labctl.trials.drills.members import Members
 from labctl.trials.drills.observer import WaitAnnouncer
 from labctl.trials.drills.outcome import DrillOutcome
@@ -45,7 +50,8 @@ class Testbed:
     outcome: what is known before the first fault.
     workload: None if there is no client.
     read: returns the stored numbers, retrying for `timeout` seconds; None if the client stores none.
-    earlier: the numbers that were stored before the drill.
+    earlier: the numbers that were stored before the drill, and those of its writes that a read has found.
+    kept_writes: the nodes whose unsynced writes survive a power loss; None if no user's writes are tested.
     """
 
     actions: ClusterActions
@@ -53,6 +59,7 @@ class Testbed:
     workload: Workload | None = None
     read: Callable[..., StoredNumbers] | None = None
     earlier: frozenset[int] = field(default_factory=frozenset)
+    kept_writes: KeptWrites | None = None
 
     def outage(self, measured: Round, end: float) -> Gap:
         """Return the service's longest outage from a round's fault until `end`."""
@@ -87,7 +94,9 @@ class Testbed:
         if self.workload and self.read:
             history = self.workload.history()  # first, so that the read must find all of these
             with contextlib.suppress(LabError):
-                return check_writes(history, self.read(timeout=0).numbers, self.earlier).lost
+                stored = self.read(timeout=0).numbers
+                self.earlier |= stored & {request.number for request in history}
+                return check_writes(history, stored, self.earlier).lost
         return ()
 
     def conclude(self, outcome: DrillOutcome) -> DrillOutcome:
@@ -109,7 +118,13 @@ class Testbed:
         rounds = tuple(
             replace(result, lost=tuple(filter(lost.__contains__, result.lost))) for result in outcome.rounds
         )
-        return replace(outcome, rounds=rounds, writes=writes, interleaved=stored.interleaved)
+        return replace(
+            outcome,
+            rounds=rounds,
+            writes=writes,
+            interleaved=stored.interleaved,
+            writes_not_judged=self.kept_writes.not_judged() if self.kept_writes else None,
+        )
 
 
 @contextlib.contextmanager
@@ -125,9 +140,9 @@ def prepared(
     with contextlib.ExitStack() as stack:
         if settings.leader:
             waiting = WaitAnnouncer(say)
-            actions = ClusterActions(
-                members, paths, LeaderObserver(members, site, settings, waiting), waiting
-            )
+            poller = stack.enter_context(contextlib.closing(LeaderPoller(members, site, settings.leader)))
+            observer = LeaderObserver(members, poller, waiting, settings.max_outage)
+            actions = ClusterActions(members, paths, observer, waiting)
             actions.observer.begin_round()
         else:
             setup = stack.enter_context(pacemaker_setup.traced(members, paths, say, settings.resource))
@@ -135,14 +150,24 @@ def prepared(
             outcome = replace(
                 outcome, promotable=bool(actions.watchlist.promotable), own_devices=setup.own_devices
             )
+        _save_installed_files(members)
         stack.enter_context(unsynced_writes.rule_suspended(paths, members.engine))
-        testbed = Testbed(actions, outcome)
+        testbed = Testbed(actions, outcome, kept_writes=KeptWrites(members, paths) if settings.read else None)
         _start_client(testbed, site, built_in)
         if testbed.workload:
             stack.callback(testbed.workload.end)
             _require_working_client(testbed)
         actions.client_failure = testbed.client_failure
         yield testbed
+
+
+def _save_installed_files(members: Members) -> None:
+    """Sync all disks before the client starts, so that a power loss discards only what the drill writes."""
+    with ThreadPool(1) as pool:
+        system_disks = pool.submit(flush_system_disks, members.engine, members.traced)
+        if members.full_lab.storage.driver != NONE:
+            in_parallel(flush_shared_disks, [members.engine.node(name) for name in members.traced])
+        system_disks.result()
 
 
 def _start_client(testbed: Testbed, site: ClientSite, built_in: BuiltInService | None) -> None:
@@ -178,9 +203,8 @@ def _require_working_client(testbed: Testbed) -> None:
         raise ActionFailed(message, details=failure, fix=command, code="drill.no_response")
     if settings.write and testbed.workload and testbed.read:
         history = testbed.workload.history()
-        if lost := check_writes(
-            history, testbed.read(timeout=FIRST_READ_SECONDS).numbers, testbed.earlier
-        ).lost:
+        stored = testbed.read(timeout=FIRST_READ_SECONDS).numbers
+        if lost := check_writes(history, stored, earlier=frozenset()).lost:
             raise ActionFailed(
                 Text(
                     "The command of --write succeeded for {number}, but that of --read does not print it.",

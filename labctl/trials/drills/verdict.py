@@ -14,7 +14,14 @@ from labctl.diagnose.checks.result import (
     judged,
     skipped,
 )
-from labctl.trials.drills.check_texts import CUT_SHORT, abbreviated, round_values, truncated, why_unfinished
+from labctl.trials.drills.check_texts import (
+    CUT_SHORT,
+    abbreviated,
+    round_values,
+    truncated,
+    why_command,
+    why_unfinished,
+)
 from labctl.trials.drills.fencing import DeviceAttempt
 from labctl.trials.drills.outcome import DrillOutcome
 from labctl.trials.drills.rounds import Round
@@ -24,6 +31,7 @@ from labctl.trials.drills.service_checks import (
     check_stored_writes,
     check_takeover,
 )
+from labctl.trials.drills.trace import ResourceOverlap
 from labctl.trials.drills.watchlist import resource_of
 
 
@@ -36,7 +44,10 @@ def verdict(outcome: DrillOutcome) -> list[CheckResult]:
         results = [skipped("drill.faults", None, none)]
     else:  # a drill without faults proves nothing
         results = [failed("drill.faults", None, none, "labctl drill --help")]
-    results.append(check_stored_writes(outcome))
+    writes = check_stored_writes(outcome)
+    if writes.not_judged and any(result.failed for result in results):  # the drill has a verdict anyway
+        writes = skipped(writes.id, None, writes.message)
+    results.append(writes)
     if outcome.internal_failure:  # the fault that it cut short could have failed any of them
         results = [replace(result, status=CheckStatus.FAILED) for result in results]
     return [*after_internal_failure(results, outcome.internal_failure), _left(outcome)]
@@ -49,7 +60,7 @@ def _after_faults(outcome: DrillOutcome) -> list[CheckResult]:
         _faults(outcome),
         check_takeover(outcome),
         *([_fencing(outcome)] if has_fenced else []),
-        *([_twice(outcome)] if has_pacemaker else []),
+        _twice(outcome) if has_pacemaker else _two_leaders(outcome),
         *([_promoted(outcome)] if outcome.promotable else []),
         _members(outcome),
         *([_resources(outcome)] if has_pacemaker else []),
@@ -69,6 +80,9 @@ def _faults(outcome: DrillOutcome) -> CheckResult:
         message = Text("the drill was interrupted during fault {number} ({test})", **round_values(last))
         return skipped("drill.faults", None, message)
     good = Text("faults injected and healed: {count}", count=len(outcome.rounds))
+    if len(outcome.rounds) == 1 and (only := outcome.rounds[0]).healed is not None:
+        values = {"test": only.step.test, "where": only.step.where, "seconds": only.healed}
+        good = Text("the fault ({test}: {where}) was held for {seconds:.0f} s, and healed", **values)
     return judged("drill.faults", None, errors, good=good, hint=f"labctl logs{lab_flag(outcome.lab)}")
 
 
@@ -148,6 +162,23 @@ def _twice(outcome: DrillOutcome) -> CheckResult:
     )
 
 
+def _two_leaders(outcome: DrillOutcome) -> CheckResult:
+    def describe(overlap: ResourceOverlap, result: Round) -> str:
+        return Text(
+            "{nodes} led at the same time for {seconds:.1f} s during fault {number} ({test})",
+            nodes=abbreviated(overlap.nodes),
+            seconds=overlap.seconds,
+            **round_values(result),
+        )
+
+    problems = [describe(overlap, result) for result in outcome.rounds for overlap in result.overlaps]
+    brief = [describe(overlap, result) for result in outcome.rounds for overlap in result.brief_overlaps]
+    good: str = Text("the command of --leader never printed two nodes")
+    if brief:
+        good = Joined("; ", [*truncated(brief), Text("a deposed leader needs a moment to step down")])
+    return judged("drill.twice", None, truncated(problems), good=good, hint=why_command(outcome))
+
+
 def _promoted(outcome: DrillOutcome) -> CheckResult:
     found = [(excess, result) for result in outcome.rounds for excess in result.excesses]
     problems = [
@@ -192,13 +223,14 @@ def _members(outcome: DrillOutcome) -> CheckResult:
         problems += last.causes
     good = Text("all nodes rejoined the cluster")
     if outcome.settings.leader:  # only the user's own command could tell that a node is a member
-        good = Text("all nodes are running again, and there is a leader")
+        good = Text("all nodes run their services again, and one of them leads")
     if powered_on := sorted({node for result in outcome.rounds for node in result.switched_on}):
         good = Text(
             "all nodes rejoined the cluster; the drill powered on {nodes}, which fencing had left off",
             nodes=abbreviated(powered_on),
         )
-    return judged("drill.members", None, problems, good=good, hint=f"labctl up{lab_flag(outcome.lab)}")
+    hint = why_command(outcome) if outcome.settings.leader else f"labctl up{lab_flag(outcome.lab)}"
+    return judged("drill.members", None, problems, good=good, hint=hint)
 
 
 def _resources(outcome: DrillOutcome) -> CheckResult:

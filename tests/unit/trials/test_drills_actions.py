@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import time
 from collections.abc import Iterator
@@ -230,3 +231,23 @@ def test_only_a_node_that_lost_the_service_in_a_fault_is_rejoined(
     assert failures(drilled(made, monkeypatch, count=1, step=step, rejoin=("rewind",))) == failed
     commands = [list(call.arguments[0]) for call in engine.calls if call.method == "run"]
     assert (["env", "LEADER=node2", "rewind"] in commands) == runs
+
+
+def test_a_fault_that_has_expired_meanwhile_is_an_error(made, daemon, monkeypatch):
+    monkeypatch.setattr("labctl.trials.drills.actions.MAX_SECONDS", 1.0)
+    with pytest.raises(ActionFailed), made.fault(Fault("freeze", ("node1",))):
+        time.sleep(1.1)
+
+
+@pytest.mark.parametrize(("is_fenced", "observations"), [(True, 1), (False, 2)])
+def test_a_split_is_held_and_judged_again_unless_fencing_ends_it(
+    made, monkeypatch, *, is_fenced, observations
+):
+    boots = iter([{"node1": "first", "node2": "first"}])
+    later = {"node1": "second" if is_fenced else "first", "node2": "first"}
+    monkeypatch.setattr(Members, "boots", lambda _: next(boots, later))
+    monkeypatch.setattr(Members, "traced", NODES)
+    monkeypatch.setattr(steps, "SPLIT_SECONDS", 0.0)
+    made.fault = lambda _: contextlib.nullcontext()
+    steps.split_brain(made, DrillStep(1, "split-brain"))
+    assert len(made.observer.rules) == observations

@@ -10,6 +10,7 @@ import pytest
 from labctl import Context
 from labctl.api.trials import drill_files
 from labctl.api.trials.drill_result import DrillResult
+from labctl.base.not_judged import NotJudged
 from labctl.diagnose.ledger import Gap
 from labctl.trials.drills import history
 from labctl.trials.drills.history import ClientRequest, RequestLog, WriteCheck
@@ -61,12 +62,19 @@ def test_the_log_pairs_requests_with_their_ends():
 @pytest.mark.parametrize(
     ("stored", "expected"),
     [
-        ({1, 2, 5}, WriteCheck()),
+        ({0, 1, 2, 5}, WriteCheck()),
         ({0, 1, 2, 3, 4, 5}, WriteCheck()),
-        ({1, 3, 5}, WriteCheck(lost=(2,))),
-        ({1, 2, 5, 6}, WriteCheck(unexpected=(6,))),
+        ({0, 1, 3, 5}, WriteCheck(lost=(2,))),
+        ({1, 2, 5}, WriteCheck(lost=(0,))),
+        ({0, 1, 2, 5, 6}, WriteCheck(unexpected=(6,))),
     ],
-    ids=["unknown ones are missing", "unknown and earlier ones are stored", "lost", "never sent"],
+    ids=[
+        "unknown ones are missing",
+        "unknown ones are stored",
+        "lost",
+        "an earlier one is lost",
+        "never sent",
+    ],
 )
 def test_the_set_check(stored, expected):
     assert history.check_writes(REQUESTS, stored, earlier={0}) == expected
@@ -109,6 +117,17 @@ def test_an_outage_without_an_end_is_a_lower_bound_and_within_no_limit():
     assert page_of(outcome).count("&gt; 2.4 s") == 2
     assert "&gt; 2.4 s" not in page_of(OUTCOME)
     assert [check_outage(case, 60).status for case in (OUTCOME, outcome)] == ["passed", "skipped"]
+
+
+def test_writes_that_could_not_be_lost_are_not_judged_unless_the_drill_has_failed():
+    kept = replace(OUTCOME, writes_not_judged=NotJudged(code="drill.writes_kept", message="no disk"))
+    unlost = replace(kept, writes=WriteCheck())
+    no_takeover = replace(unlost, rounds=(replace(FAULT, takeover=Takeover("node1")),))
+    results = [
+        DrillResult.of_outcome(case, drill="failover", seed=None) for case in (unlost, kept, no_takeover)
+    ]
+    assert [result.ok for result in results] == [False] * 3
+    assert [bool(result.not_judged) for result in results] == [True, False, False]
 
 
 def test_the_page_has_the_verdict_and_the_plot():

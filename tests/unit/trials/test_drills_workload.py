@@ -4,8 +4,7 @@ import contextlib
 import socket
 import sys
 import threading
-import time
-from itertools import chain, cycle, pairwise, repeat
+from itertools import pairwise
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -16,13 +15,11 @@ from labctl.base.run import spawn
 from labctl.base.wait import wait_until
 from labctl.guest.scripts import drill_log
 from labctl.labfile.load import load_lab
-from labctl.trials.drills import leader_observer, stored_numbers, testbed
+from labctl.trials.drills import stored_numbers, testbed
 from labctl.trials.drills.client_site import ClientSite
 from labctl.trials.drills.history import WriteCheck
-from labctl.trials.drills.leader_observer import LeaderObserver
+from labctl.trials.drills.leader_poller import LeaderPoller
 from labctl.trials.drills.members import Members
-from labctl.trials.drills.plan import DrillStep
-from labctl.trials.drills.rounds import Round
 from labctl.trials.drills.settings import DrillSettings
 from labctl.trials.drills.workload import Workload
 from tests.fakes.engine import FakeEngine
@@ -213,40 +210,32 @@ def test_lost_and_unexpected_writes_are_found(prepared, tmp_path):
     assert outcome.writes == WriteCheck(lost=(lost,), unexpected=(7,))
 
 
+def test_a_write_of_unknown_result_is_lost_once_a_read_has_found_it(prepared, tmp_path):
+    write = 'echo $NUMBER >>stored; [ "$NUMBER" != 42 ]'
+    with prepared(write=write, read="grep -vxf dropped stored 2>/dev/null || cat stored") as ready:
+        wait_until("the first write", lambda: ready.workload.history()[0].end, timeout=TIMEOUT)
+        assert ready.lost_so_far() == ()
+        (tmp_path / "dropped").write_text("41\n42\n")
+        outcome = ready.conclude(ready.outcome)
+    assert not outcome.history[0].acknowledged
+    assert outcome.writes == WriteCheck(lost=(41, 42))
+
+
 @pytest.mark.parametrize(
     ("script", "leaders"),
     [
         ("echo db2", ("db2",)),
         ("echo db2.example.com; false", ("db2",)),
-        ("echo ADDRESS", ("db2",)),
-        ("echo db1; echo db2", ()),
+        ("echo ADDRESS db2", ("db2",)),
+        ("echo db2; echo db1", ("db1", "db2")),
         ("echo app", ()),
         ("echo db1 is down", ()),
         ("true", ()),
     ],
 )
-def test_the_leader_is_exactly_one_member(members, script, leaders):
+def test_the_leaders_are_members(members, script, leaders):
     address = str(members.full_lab.node("db2").interfaces[0].address)
-    settings = DrillSettings(leader=shell(script.replace("ADDRESS", address)))
-    assert LeaderObserver(members, here(), settings, lambda _: None).locate_service() == leaders
-
-
-@pytest.fixture
-def observer(members, monkeypatch):
-    for name, seconds in {"POLL_SECONDS": 0.01, "STEADY_SECONDS": 0.3, "ELECTION_SECONDS": 1.5}.items():
-        monkeypatch.setattr(leader_observer, name, seconds)
-    monkeypatch.setattr(Members, "await_booted", lambda *_, **__: ())
-    return LeaderObserver(members, here(), DrillSettings(leader=shell("true")), lambda _: None)
-
-
-def test_a_former_leader_that_takes_the_lead_back_delays_the_recovery(observer):
-    asked, leaders = [], chain(["db2"] * 2, repeat("db1"))
-    observer.locate_service = lambda: asked.append(time.time()) or (next(leaders),)
-    assert observer.await_healthy(lambda: None) >= asked[2]
-
-
-def test_a_leader_that_keeps_changing_is_no_recovery(observer):
-    leaders = cycle(["db1", "db2"])
-    observer.locate_service = lambda: (next(leaders),)
-    assert observer.await_healthy(lambda: None) is None
-    assert observer.measure(Round(DrillStep(1, "failover"), 0)).causes == ("the leader keeps changing",)
+    command = shell(script.replace("ADDRESS", address))
+    with contextlib.closing(LeaderPoller(members, here(), command)) as poller:
+        samples = wait_until("a sample", lambda: poller.samples(0), timeout=TIMEOUT)
+    assert samples[0].leaders == leaders

@@ -194,13 +194,17 @@ function outageOf(faults, { gap }) {
   return gap && t("Longest outage: {time}", { time: seconds(gap.max) });
 }
 
-function Verdict({ result: { failed, interrupted, figures, faults, seed, evidence } }) {
+function headlineOf({ not_judged: notJudged, failed, interrupted }) {
+  if (notJudged) return ["warn", notJudged.message];
+  if (failed) return ["bad", t("The cluster did not survive the drill.")];
+  if (interrupted) return ["warn", t("The drill was interrupted.")];
+  return ["good", t("The cluster survived the drill.")];
+}
+
+function Verdict({ result }) {
+  const { figures, faults, seed, evidence } = result;
   const twice = ranTwice(faults);
-  const [tone, text] = failed
-    ? ["bad", t("The cluster did not survive the drill.")]
-    : interrupted
-      ? ["warn", t("The drill was interrupted.")]
-      : ["good", t("The cluster survived the drill.")];
+  const [tone, text] = headlineOf(result);
   return html`
     <${Notice} tone=${tone} role="status" data-verdict=${tone}>
       <b>${text}</b>

@@ -1,0 +1,86 @@
+"""What the user's command said about the leader during a fault, and the pure functions of that."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from itertools import groupby, pairwise
+from typing import NamedTuple
+
+from labctl.diagnose.ledger import Gap
+from labctl.trials.drills.trace import ResourceOverlap
+
+LEADER = "leader"  # in place of a resource's name
+
+
+class LeaderSample(NamedTuple):
+    """One run of the command, between two times in seconds since the epoch.
+
+    leaders: the nodes that it printed, sorted.
+    output: all that it printed, and how it ended.
+    """
+
+    start: float
+    end: float
+    leaders: tuple[str, ...] = ()
+    output: str = ""
+
+
+class Tenure(NamedTuple):
+    """A node was printed by every run between two times."""
+
+    node: str
+    since: float
+    until: float
+
+    @property
+    def seconds(self) -> float:
+        return self.until - self.since
+
+
+def tenures(samples: Sequence[LeaderSample], nodes: Collection[str]) -> list[Tenure]:
+    """Return each period in which one of these nodes led, alone or not, in the order of their beginnings."""
+    found = []
+    for node in nodes:
+        for is_leader, group in groupby(samples, lambda sample: node in sample.leaders):  # noqa: B023
+            if is_leader:
+                run = list(group)
+                found.append(Tenure(node, run[0].end, run[-1].end))
+    return sorted(found, key=lambda tenure: tenure.since)
+
+
+def sole_tenure(samples: Sequence[LeaderSample]) -> Tenure | None:
+    """Return since when the last run's leader has been the only one; None if it printed none, or several."""
+    if not samples or len(samples[-1].leaders) != 1:
+        return None
+    last = samples[-1]
+    _, alike = next(groupby(reversed(samples), lambda sample: sample.leaders))
+    return Tenure(last.leaders[0], min(sample.end for sample in alike), last.end)
+
+
+def absences(samples: Sequence[LeaderSample], nodes: Collection[str], end: float) -> list[Gap]:
+    """Return each period in which none of these nodes led. One that has not ended lasts until `end`."""
+    gaps, absent_since = [], None
+    for sample in samples:
+        if set(sample.leaders).isdisjoint(nodes):
+            absent_since = sample.start if absent_since is None else absent_since
+        elif absent_since is not None:
+            gaps.append(Gap(absent_since, sample.end))
+            absent_since = None
+    return gaps if absent_since is None else [*gaps, Gap(absent_since, end)]
+
+
+def overlap(samples: Sequence[LeaderSample]) -> ResourceOverlap | None:
+    """Add up all the time in which several nodes led; None if they never did.
+
+    A run may wait long for one node, so its own duration counts only if the previous run saw several, too.
+    """
+    with_several = [sample for sample in samples if len(sample.leaders) > 1]
+    if not with_several:
+        return None
+    seconds = sum(
+        (following.end if len(following.leaders) > 1 else following.start) - sample.end
+        for sample, following in pairwise(samples)
+        if len(sample.leaders) > 1
+    )
+    nodes = sorted({node for sample in with_several for node in sample.leaders})
+    return ResourceOverlap(resource=LEADER, nodes=nodes, seconds=seconds, at=with_several[0].end)

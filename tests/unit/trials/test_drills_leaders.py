@@ -1,0 +1,151 @@
+"""How a drill judges what the command of --leader has printed, and the services of the nodes."""
+
+import time
+from types import SimpleNamespace
+
+import pytest
+
+from labctl.diagnose.ledger import Gap
+from labctl.trials.drills import leader_observer, leaders
+from labctl.trials.drills.leader_observer import LeaderObserver
+from labctl.trials.drills.leaders import LeaderSample
+from labctl.trials.drills.plan import DrillStep
+from labctl.trials.drills.rounds import Round
+from labctl.trials.drills.running_services import RunningServices, not_returned, parse_ports, parse_units
+from labctl.trials.drills.takeover import TakeoverRule
+
+NODES = ("a", "b", "c")
+SPLIT = TakeoverRule(sides=(("a",), ("b", "c")))
+STEP = DrillStep(1, "split-brain")
+
+
+def samples(printed, duration=0.0):
+    """One run each second. A word has the nodes that it printed; "-" stands for none."""
+    return [
+        LeaderSample(second, second + duration, tuple(word.strip("-")), word)
+        for second, word in enumerate(printed.split())
+    ]
+
+
+@pytest.fixture
+def observer(monkeypatch):
+    """Returns an observer whose leader was a. It then sees these runs, and its waits take no time."""
+    monkeypatch.setattr(leader_observer, "running_services", lambda _: {})
+    engine = SimpleNamespace(timeout_factor=1.0)
+    members = SimpleNamespace(engine=engine, names=NODES, await_booted=lambda *_, **__: ())
+
+    def create(printed):
+        poller = SimpleNamespace(samples=lambda _: samples("a"))
+        created = LeaderObserver(members, poller, lambda _: None)
+        created.begin_round()
+        monkeypatch.setattr(leader_observer, "Deadline", lambda *_: 0.0)
+        poller.samples = lambda _: samples(printed)
+        return created
+
+    return create
+
+
+@pytest.mark.parametrize(
+    ("printed", "nodes", "at"),
+    [
+        ("a - b b b b", ("b",), 2),
+        ("a ab ab ab ab", ("b",), 1),
+        ("a - b - c c c c", ("c",), 4),
+        ("a b b b b - - c c c c", ("c",), 1),
+        ("a a a a a", (), None),
+        ("a - b - - b - - b", (), None),
+        ("a b b b b - - -", (), None),
+        ("a b b b b" + " -" * 20 + " b b b b", (), None),
+    ],
+    ids=["at once", "two leaders", "second try", "twice", "none", "flickers", "gone again", "mostly absent"],
+)
+def test_a_takeover_needs_a_leader_that_stays(observer, printed, nodes, at):
+    takeover = observer(printed).await_takeover(SPLIT, 0.0)
+    assert (takeover.nodes, takeover.at) == (nodes, at)
+    assert takeover.succeeded == bool(nodes) != bool(takeover.causes)
+
+
+@pytest.mark.parametrize(
+    ("printed", "since"),
+    [
+        ("b " * 11, 0),
+        ("b b " + "a " * 11, 2),
+        ("b " * 10, None),
+        ("a b " * 10, None),
+        ("b" + " -" * 19 + " b", None),
+        ("ab " * 20, None),
+    ],
+    ids=["steady", "takes the lead back", "too short", "keeps changing", "mostly absent", "two leaders"],
+)
+def test_a_recovery_needs_one_leader_in_every_run(observer, printed, since):
+    watching = observer(printed)
+    assert watching.await_healthy(lambda: None) == since
+    assert bool(watching.measure(Round(STEP, 0.0, healthy_after=since)).causes) == (since is None)
+
+
+@pytest.mark.parametrize(
+    ("printed", "brief", "lasting"),
+    [
+        ("a - b b", [], []),
+        ("a ab ab b", [2], []),
+        ("a " + "ab " * 20 + "b", [], [20]),
+        ("a " + "ab b " * 6, [], [6]),
+    ],
+    ids=["none", "steps down", "lasts", "keeps returning"],
+)
+def test_every_overlap_is_reported_and_one_that_lasts_fails(observer, printed, brief, lasting):
+    measured = observer(printed).measure(Round(STEP, 0.0, healthy_after=1.0))
+    assert [overlap.seconds for overlap in measured.brief_overlaps] == brief
+    assert [overlap.seconds for overlap in measured.overlaps] == lasting
+    assert bool(measured.twice) == bool(lasting)
+
+
+def test_a_slow_command_does_not_lengthen_an_overlap():
+    assert leaders.overlap(samples("a ab b", duration=0.75)).seconds == 0.25
+
+
+def test_without_a_client_a_later_absence_of_the_leader_is_an_outage(observer):
+    watching = observer("a b b b b - - - - - - b b b b b b")
+    measured = Round(STEP, 0.0, takeover=watching.await_takeover(SPLIT, 0.0))
+    assert watching.outage(measured, time.time()) == Gap(5, 11)
+
+
+def test_a_former_leader_is_rejoined_to_its_successor(observer):
+    assert observer("ab").locate_service() == ("b",)
+
+
+def unit(name, state="running", kind="simple", trigger="", file="static"):
+    return f"Type={kind}\nId={name}\nTriggeredBy={trigger}\nSubState={state}\nUnitFileState={file}\n"
+
+
+def test_services_that_start_on_demand_need_not_return():
+    shown = [
+        unit("etcd.service", file="disabled"),
+        unit("mariadb.service", trigger="mariadb.socket", file="enabled"),
+        unit("dbus.service", trigger="dbus.socket"),
+        unit("systemd-timedated.service", kind="dbus"),
+        unit("user@0.service"),
+        unit("postgresql.service", state="exited", kind="oneshot", file="enabled"),
+    ]
+    assert parse_units("\n".join(shown)) == {"etcd.service", "mariadb.service"}
+
+
+def test_only_fixed_listening_ports_count():
+    table = """  sl  local_address rem_address   st tx_queue rx_queue
+   0: 00000000:094B 00000000:0000 0A 00000000:00000000
+   1: 0100007F:9C41 00000000:0000 0A 00000000:00000000
+   2: 0100007F:094C 0100007F:9C42 01 00000000:00000000
+  sl  local_address                         remote_address                        st tx_queue rx_queue
+   0: 00000000000000000000000000000000:0016 00000000000000000000000000000000:0000 0A 00000000:00000000
+"""
+    assert parse_ports(table) == {22, 2379}
+
+
+def test_a_service_may_move_with_the_leader_but_not_vanish():
+    def running(*names):
+        return RunningServices(frozenset(names), frozenset({80} if "haproxy" in names else ()))
+
+    before = {"a": running("keepalived", "haproxy"), "b": running("keepalived")}
+    assert not_returned(before, {"a": running("keepalived"), "b": running("keepalived", "haproxy")}) == {}
+    now = {"a": running(), "b": running("keepalived", "haproxy")}
+    assert not_returned(before, now) == {"a": running("keepalived")}

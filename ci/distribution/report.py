@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The step of report/action.yml: collects the labs' state for the job's log, its summary and an artifact.
 
-It runs on the runner's Python, so it uses the standard library only. The syntax and the limits are those of
+It runs on the runner's Python, so it needs only the standard library. The syntax and the limits are those of
 GitHub's "Workflow commands for GitHub Actions".
 """
 
@@ -13,12 +13,18 @@ import os
 import secrets
 import shutil
 import subprocess
+import sys
 import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
+CLONE = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(CLONE))
+
+from labctl.base.password_mask import PasswordMask  # noqa: E402
+
 # The installation that has started the labs, if the main action has put one on PATH.
-LABCTL = shutil.which("labctl") or str(Path(__file__).resolve().parents[2] / "lab")
+LABCTL = shutil.which("labctl") or str(CLONE / "lab")
 COMMAND_SECONDS = 600
 SHOWN_LINES = 200
 SECTION_CHARACTERS = 20_000
@@ -31,7 +37,7 @@ LAB_FINDINGS = ("lab-", "lio")  # the prefixes of the findings that may name any
 
 @dataclass(frozen=True)
 class Output:
-    """The result of a command. stdout is as it was written; text is for reading, and includes the errors."""
+    """The result of a command. stdout is as it was written; text has the errors, and no passwords."""
 
     code: int
     stdout: bytes
@@ -48,7 +54,8 @@ def labctl(*arguments: str) -> Output:
     except subprocess.TimeoutExpired as error:
         return Output(1, b"", str(error))
     errors = done.stderr if done.returncode else b""
-    return Output(done.returncode, done.stdout, (done.stdout + errors).decode(errors="replace").rstrip())
+    text = (done.stdout + errors).decode(errors="replace").rstrip()
+    return Output(done.returncode, done.stdout, PasswordMask().in_file(text))
 
 
 def save_evidence(lab: str, directory: Path) -> None:

@@ -7,12 +7,13 @@ from pathlib import Path
 
 from labctl.api.common.handle import LabHandle, operation
 from labctl.api.common.result import CheckReport
+from labctl.api.passwords import lab_mask
 from labctl.base import output_file
 from labctl.base.errors import UsageError
+from labctl.base.password_forms import passwords_among
 from labctl.base.text import Text
 from labctl.diagnose.checks.report import write_junit
 from labctl.lab import lock
-from labctl.labfile.twin.passwords import SECRET_NAME
 from labctl.trials.agents.agent import type_name
 from labctl.trials.agents.resource import AgentTestRequest, Mode
 from labctl.trials.agents.source import installed_name
@@ -63,9 +64,7 @@ def check_agent(
         results = test.run(path, request)
     if junit:
         suite = f"labctl agent test {path.name}"
-        passwords = [value for name, value in request.parameters.items() if SECRET_NAME.search(name)]
+        mask = lab_mask(lab, known=passwords_among(request.parameters.items()))
         class_name = f"agent.{type_name(path)}"
-        write_junit(
-            results, Path(junit), suite, class_name=class_name, seconds=test.seconds, passwords=passwords
-        )
+        write_junit(results, Path(junit), suite, class_name=class_name, seconds=test.seconds, mask=mask)
     return AgentResult.of(results, modes=test.modes)

@@ -6,7 +6,6 @@ Failed drills, the pytest plugin and `labctl logs --save` all use it (docs/how-t
 from __future__ import annotations
 
 import base64
-import bz2
 import contextlib
 import json
 import os
@@ -14,7 +13,7 @@ import re
 import tempfile
 import time
 import zlib
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import Path, PurePosixPath
 
 from pydantic import Field
@@ -22,14 +21,14 @@ from pydantic import Field
 from labctl.api import logs
 from labctl.api.common.handle import LabHandle, operation
 from labctl.api.common.result import Result
+from labctl.api.evidence_masking import CannotMask, cibs_among, masked_file
+from labctl.api.passwords import lab_mask
 from labctl.base import files, output_file
 from labctl.base.callers import caller_account
 from labctl.base.errors import LabError, UsageError
 from labctl.base.text import Text
 from labctl.base.threads import in_parallel
 from labctl.guest import scripts
-from labctl.guest.scripts.collect_files import CIB, INPUTS
-from labctl.labfile.twin.passwords import mask_parameters
 from labctl.nodes import fault_history
 
 DEFAULT_DIRECTORY = "labctl-evidence"
@@ -62,24 +61,38 @@ def require_absolute(patterns: Sequence[str]) -> None:
 
 @operation
 def save_evidence(
-    lab: LabHandle, parent: Path | str = DEFAULT_DIRECTORY, *, name: str = "", collect: Sequence[str] = ()
+    lab: LabHandle,
+    parent: Path | str = DEFAULT_DIRECTORY,
+    *,
+    name: str = "",
+    collect: Sequence[str] = (),
+    passwords: Collection[str] = (),
 ) -> SavedEvidence:
     """Create a private directory in `parent`, with a subdirectory for each node. Raises LabError.
 
     name: the start of the directory's name; by default the lab's name.
     collect: further files, directories or globs in the nodes.
+    passwords: to be masked, besides those of the lab and its CIBs, and whatever looks like one.
     """
     require_absolute(collect)
     nodes = [node.name for node in lab.description().nodes]
     directory = _new_directory(Path(parent).absolute(), name or lab.name)
-    notes = in_parallel(lambda node: _save_node(lab, node, collect, directory / node), nodes)
-    incomplete = [f"{node}: {note}" for node, of_node in zip(nodes, notes, strict=True) for note in of_node]
-    own_files = {"faults.jsonl": files.tail(lab.paths.fault_history, fault_history.MAX_BYTES).lstrip()}
-    own_files |= {
-        f"labctl/{log.name}": files.tail(log, OWN_LOG_BYTES) for log in lab.paths.logs.glob("*.log")
-    }
-    own_files["incomplete.txt"] = "".join(f"{note}\n" for note in incomplete)
-    add_files(directory, {path: text.encode(errors="replace") for path, text in own_files.items() if text})
+    contents, incomplete = _own_files(lab), []
+    of_nodes = in_parallel(lambda node: _read_node(lab, node, collect), nodes)
+    for node, (node_files, notes) in zip(nodes, of_nodes, strict=True):
+        contents |= {f"{node}/{path}": content for path, content in node_files.items()}
+        incomplete += [f"{node}: {note}" for note in notes]
+    # A password in one node's CIB may be in the journal of another.
+    mask = lab_mask(lab, cibs_among(contents.items()), passwords)
+    for path, content in contents.items():
+        try:
+            add_files(directory, {path: masked_file(path, content, mask)})
+        except CannotMask as reason:
+            node, _, in_node = path.partition("/")
+            incomplete.append(f"{node}: /{in_node} was left out, because {reason}")
+    if incomplete := [mask.in_file(note) for note in incomplete]:
+        listing = "".join(f"{note}\n" for note in incomplete)
+        add_files(directory, {"incomplete.txt": listing.encode(errors="replace")})
     return SavedEvidence(lab=lab.name, directory=str(directory), incomplete=incomplete)
 
 
@@ -123,21 +136,28 @@ def _give_to_caller(path: Path) -> None:
             os.chown(path, user.pw_uid, user.pw_gid, follow_symlinks=False)
 
 
-def _save_node(lab: LabHandle, node: str, collect: Sequence[str], directory: Path) -> list[str]:
-    """Save a node's files, and return notes on those that are incomplete."""
+def _own_files(lab: LabHandle) -> dict[str, bytes]:
+    texts = {"faults.jsonl": files.tail(lab.paths.fault_history, fault_history.MAX_BYTES).lstrip()}
+    texts |= {f"labctl/{log.name}": files.tail(log, OWN_LOG_BYTES) for log in lab.paths.logs.glob("*.log")}
+    return {path: text.encode(errors="replace") for path, text in texts.items() if text}
+
+
+def _read_node(lab: LabHandle, node: str, collect: Sequence[str]) -> tuple[dict[str, bytes], list[str]]:
+    """Return a node's files by their relative paths, and notes on those that are incomplete."""
     if not lab.running:
-        return ["the lab is not running"]
+        return {}, ["the lab is not running"]
     command = ["python3", "-IS", "-c", scripts.source("collect_files.py"), str(PART_BYTES), *collect]
     try:
         with lab.engine() as engine:
-            contents, notes = unpack_files(engine.node(node).run(command, timeout=COLLECT_SECONDS).stdout)
+            return unpack_files(engine.node(node).run(command, timeout=COLLECT_SECONDS).stdout)
     except LabError as error:
         [log] = logs.logs(lab, node, lines=STORED_JOURNAL_LINES).logs
         name = JOURNAL if log.source == "journal" else "console.txt"
-        contents = {name: f"{log.text}\n".encode(errors="replace")[-PART_BYTES:]} if log.text else {}
-        notes = [f"only its stored journal or its console could be read: {error.message}"]
-    add_files(directory, contents)
-    return notes
+        content = f"{log.text}\n".encode(errors="replace")
+        if len(content) > PART_BYTES:
+            content = _whole_lines(content[-PART_BYTES:])
+        note = f"only its stored journal or its console could be read: {error.message}"
+        return {name: content} if log.text else {}, [note]
 
 
 def unpack_files(output: str) -> tuple[dict[str, bytes], list[str]]:
@@ -151,17 +171,15 @@ def unpack_files(output: str) -> tuple[dict[str, bytes], list[str]]:
                 notes.append(f"{path}: {entry.get('missing', 'invalid path')}")
                 continue
             content = zlib.decompress(base64.b64decode(entry["data"]))
-            contents[str(path).lstrip("/")] = _without_passwords(path, content)
-        except (ValueError, OSError, zlib.error):  # e.g. a scheduler input that a power loss has cut short
-            notes.append(f"a damaged file was left out: {line[:100]}")
+            contents[str(path).lstrip("/")] = _whole_lines(content) if entry["cut"] else content
+        except (ValueError, zlib.error):
+            notes.append(f"a damaged file was left out: {line[:100].partition(', ')[0]}")
             continue
         if entry["cut"]:
             notes.append(f"{path}: only its end was kept")
     return contents, notes
 
 
-def _without_passwords(path: PurePosixPath, content: bytes) -> bytes:
-    """Evidence is often uploaded from CI, and the fence devices in a CIB have passwords."""
-    if str(path.parent) == INPUTS and path.suffix == ".bz2":
-        return bz2.compress(mask_parameters(bz2.decompress(content).decode()).encode(), 1)
-    return mask_parameters(content.decode()).encode() if str(path) == CIB else content
+def _whole_lines(end_of_file: bytes) -> bytes:
+    """Drop the first line, which is cut: a password in it may have lost the name that shows what it is."""
+    return end_of_file.partition(b"\n")[2]

@@ -10,6 +10,7 @@ from labctl.api.common.handle import LabHandle, operation
 from labctl.api.common.result import CheckReport
 from labctl.api.explanations.lab_diagnosis import diagnosis_of
 from labctl.api.faults import FaultInfo, active_faults
+from labctl.api.passwords import lab_mask
 from labctl.base import output_file
 from labctl.diagnose.checks.report import write_junit
 from labctl.diagnose.ranking import RankedProblem
@@ -32,7 +33,7 @@ def validate(lab: LabHandle, *, junit: str | Path | None = None) -> Validation:
     output_file.require_paths(junit)
     examined = validate_lab(lab.paths, lab.require_running())
     if junit:
-        write_junit(examined.results, Path(junit), f"labctl validate {lab.name}")
+        write_junit(examined.results, Path(junit), f"labctl validate {lab.name}", mask=lab_mask(lab))
     faults = active_faults(lab)
     return Validation.of(
         examined.results, faults=faults, diagnosis=diagnosis_of(lab.resolved().lab, examined, faults)

@@ -8,9 +8,9 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from labctl.base.log_quotation import quote_log
+from labctl.base.password_mask import PasswordMask
 from labctl.base.text import Joined, Text
 from labctl.diagnose.checks.failed_actions import FailureCause
-from labctl.diagnose.incidents.masking import PasswordMask
 from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.logs.messages import unknown_error
 from labctl.pacemaker.logs.severity import names_cause, names_failure

@@ -250,13 +250,13 @@ def daemon_errors(
     if not suspects:
         return {}
     from labctl.diagnose.daemon_errors import last_errors  # slow to import
-    from labctl.diagnose.incidents.masking import PasswordMask
+    from labctl.pacemaker.cib.passwords import mask_of
 
     reports = {name: answer for name, answer in facts.items() if isinstance(answer, NodeFacts)}
     cib = next(
         (report.configuration_xml for report in reports.values() if report.configuration_xml), "<cib/>"
     )
-    mask = PasswordMask(CibConfiguration(parse_xml(cib)))
+    mask = mask_of(parse_xml(cib))
 
     def first_error(result: CheckResult) -> FailureCause | None:
         for machine, unit, is_working in suspects[result][:MAX_FAILURES]:

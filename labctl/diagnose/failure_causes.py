@@ -10,9 +10,9 @@ from typing import NamedTuple
 from labctl.base.log_quotation import quote_log
 from labctl.base.text import Text
 from labctl.diagnose.checks.failed_actions import FailureCause
-from labctl.diagnose.incidents.masking import PasswordMask
 from labctl.pacemaker.cib.clones import primitive_of
 from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.passwords import mask_of
 from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.logs.events import Symptom
 from labctl.pacemaker.logs.lines import LogLine, parse_line
@@ -61,7 +61,7 @@ def logged_cause(
     command = _command_showing(best, resource, unit)
     if best is None:
         return FailureCause("", machine, command)
-    words = quote_log(PasswordMask(configuration)(best.words))
+    words = quote_log(mask_of(configuration.element)(best.words))
     if unit:
         text = Text("{subject} on {node} reported: {words}", subject=best.program, node=machine, words=words)
     else:

@@ -12,6 +12,7 @@ import pytest
 from labctl.api.common.handle import ROOT_REQUIRED
 from labctl.api.evidence import save_evidence
 from labctl.api.lab import Lab
+from labctl.api.passwords import current_cibs, lab_mask
 from labctl.base.errors import LabError
 
 
@@ -34,10 +35,11 @@ def journals(lab: Lab, lines: int) -> list[tuple[str, str]]:
         return []
     try:
         logs = lab.logs(lines=lines).logs
+        mask = lab_mask(lab, current_cibs(lab))
     except LabError as error:
         return [("Captured journals", str(error))]
     return [
-        (f"Captured journal of {log.name}", "\n".join(filter(None, (log.error, log.text))))
+        (f"Captured journal of {log.name}", mask.in_file("\n".join(filter(None, (log.error, log.text)))))
         for log in logs
         if log.source != "file"
     ]

@@ -15,6 +15,7 @@ from labctl.api.course.contract import Clause, Contract, Depth
 from labctl.api.course.session import Course
 from labctl.api.course.testing_results import TestedExercise, TestedStep, TestedTask
 from labctl.api.logs import logs
+from labctl.api.passwords import lab_mask
 from labctl.api.temporary import TemporaryLab, random_name
 from labctl.base import output_file
 from labctl.base.context import Context
@@ -217,7 +218,8 @@ class ExerciseTester:
         try:
             sections = logs(self._lab, lines=JOURNAL_LINES).logs
             self._journal_directory.mkdir(parents=True, exist_ok=True)
-            output_file.write(path, "".join(f"== {log.name}\n{log.text}\n" for log in sections), private=True)
+            journals = "".join(f"== {log.name}\n{log.text}\n" for log in sections)
+            output_file.write(path, lab_mask(self._lab).in_file(journals), private=True)
         except (LabError, OSError) as error:
             reason = error.message if isinstance(error, LabError) else str(error)
             self.context.warn(

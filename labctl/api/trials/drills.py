@@ -88,11 +88,7 @@ def run_drill(lab: LabHandle, name: DrillName, **options: Unpack[DrillOptions]) 
     result = DrillResult.of_outcome(outcome, drill=name, seed=seed, warnings=warnings)
     if saved:
         result = result.model_copy(update={"evidence": str(saved[0])})
-        drill_files.add_to_evidence(result, saved[0], context)
-    if junit := options.get("junit"):
-        drill_files.write_junit_report(result, verdict(outcome), Path(junit))
-    if html := options.get("html"):
-        output_file.write(html, drill_files.page(result, context))
+    drill_files.write(lab, result, verdict(outcome), options)
     return result
 
 
@@ -100,8 +96,10 @@ def _save_evidence(lab: LabHandle, name: str, options: DrillOptions) -> list[Pat
     """Return the new directory. If it cannot be written, warn: the verdict is still wanted."""
     lab.context.say(Text("saving the evidence"))
     parent, files = options.get("evidence") or evidence.DEFAULT_DIRECTORY, options.get("collect") or ()
+    prefix, passwords = f"{lab.name}-{name}", drill_files.passwords_in_commands(options)
     try:
-        return [Path(evidence.save_evidence(lab, parent, name=f"{lab.name}-{name}", collect=files).directory)]
+        saved = evidence.save_evidence(lab, parent, name=prefix, collect=files, passwords=passwords)
+        return [Path(saved.directory)]
     except LabError as error:
         lab.context.warn(Text("The evidence could not be saved: {error}", error=error.message))
         return []

@@ -37,7 +37,7 @@ def doctor(
     mode: ModeOption = None,
     report: Annotated[
         Path | None,
-        typer.Option(metavar="FILE", help="Write facts and logs for a bug report, without secrets."),
+        typer.Option(metavar="FILE", help="Write facts and logs for a bug report, with passwords masked."),
     ] = None,
     as_json: JsonOption = False,
 ) -> int:

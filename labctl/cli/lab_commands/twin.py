@@ -57,8 +57,8 @@ def import_cluster(
 ) -> None:
     """Write the lab file and CIB of a twin of an existing cluster.
 
-    Resource agents become stubs, fence devices use the lab's BMCs, and passwords are removed. The twin has no
-    route out of the lab. Every substitution is listed.
+    Resource agents become stubs, which keep only needed or harmless values. Fence devices use the lab's BMCs.
+    The twin has no route out of the lab. Every substitution is listed.
     """
     from labctl.api import twin
 

@@ -3,17 +3,15 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from junitparser import Error, Failure, JUnitXml, Skipped, TestCase, TestSuite
 
 from labctl.base import output_file
+from labctl.base.password_mask import PasswordMask
 from labctl.base.text import without_colours
 from labctl.diagnose.checks.result import CheckResult, CheckStatus
-from labctl.labfile.twin.passwords import without_passwords
-
-PASSWORD_OPTION = re.compile(r"\b(?:pcs (?:host|cluster) auth|ipmitool|sshpass|fence_\w+)\b.* -[pP]")
 
 
 def write_junit(
@@ -23,7 +21,7 @@ def write_junit(
     *,
     class_name: str = "",
     seconds: Mapping[str, float] | None = None,
-    passwords: Collection[str] = (),
+    mask: PasswordMask | None = None,
     properties: Mapping[str, object] | None = None,
 ) -> None:
     """Write a JUnit file with one test case per result. Raises LabError.
@@ -36,9 +34,10 @@ def write_junit(
     class_name: the class of all cases, for results whose node differs from run to run. By default, the class
     is the suite with the node, the cluster or "lab".
     seconds: each result's duration, by its id.
-    passwords: the file is private if it quotes one of these, or anything that looks like a password.
+    mask: knows the passwords that the results may quote. Whatever looks like one is masked in any case.
     properties: those of the suite, such as measurements.
     """
+    masked = (mask or PasswordMask()).in_file
     test_suite = TestSuite(_xml_safe(suite))
     for name, value in (properties or {}).items():
         test_suite.add_property(name, _xml_safe(str(value)))
@@ -48,14 +47,14 @@ def write_junit(
         case = TestCase(
             result.id, classname=case_class, time=None if duration is None else round(duration, 3)
         )
-        message = _xml_safe(result.message)
+        message, hint = (masked(_xml_safe(text)) for text in (result.message, result.hint))
         if result.not_judged:
             error = Error(message, type_=result.not_judged.code)
-            error.text = f"{message}\n{_xml_safe(result.hint)}"
+            error.text = f"{message}\n{hint}"
             case.result = [error]
         elif result.failed:
             failure = Failure(message, type_=result.id)
-            failure.text = f"{message}\n{_xml_safe(result.hint)}"
+            failure.text = f"{message}\n{hint}"
             case.result = [failure]
         elif result.status is CheckStatus.SKIPPED:
             skip = Skipped(message)
@@ -64,16 +63,8 @@ def write_junit(
         test_suite.add_testcase(case)
     document = JUnitXml()
     document.add_testsuite(test_suite)
-    private = any(_has_password(f"{result.message}\n{result.hint}", passwords) for result in results)
-    with output_file.writing(path, private=private) as file:
+    with output_file.writing(path) as file:
         document.write(file, pretty=True)
-
-
-def _has_password(text: str, passwords: Collection[str]) -> bool:
-    """Whether a text contains one of these passwords, or a setting or option that looks like a password."""
-    if any(password in text for password in passwords if password):
-        return True
-    return without_passwords(text) != text or PASSWORD_OPTION.search(text) is not None
 
 
 def _xml_safe(text: str) -> str:

@@ -24,7 +24,6 @@ from labctl.diagnose.incidents.inputs import ClusterFiles, SchedulerInputs
 from labctl.diagnose.incidents.lab_history import apply_history, mark_restores
 from labctl.diagnose.incidents.last_words import with_last_words
 from labctl.diagnose.incidents.linking import find_incidents
-from labctl.diagnose.incidents.masking import PasswordMask
 from labctl.diagnose.incidents.open_outages import add_doubts
 from labctl.diagnose.incidents.other_faults import fault_code, fault_ranks, other_faults
 from labctl.diagnose.incidents.reasons import ReasonFinder, StepReason
@@ -36,6 +35,7 @@ from labctl.diagnose.incidents.warning_lines import warning_lines
 from labctl.diagnose.incidents.windows import fault_windows
 from labctl.diagnose.ranking import RankedProblem
 from labctl.pacemaker.cib.configuration import CLONES, CibConfiguration
+from labctl.pacemaker.cib.passwords import mask_of
 from labctl.pacemaker.corosync_conf import CorosyncConf
 from labctl.pacemaker.logs import events
 from labctl.pacemaker.logs.context import ContextLine
@@ -124,7 +124,7 @@ def review(files: ClusterFiles, name: str = "") -> IncidentReview:
     apply_history(all_drafts, files.history)
     if files.is_live:
         mark_restores(all_drafts, index.nodes)  # the restore of a snapshot looks like a restart of all nodes
-    mask = PasswordMask(configuration)
+    mask = mask_of(configuration.element)
     offers_twin = not files.is_live  # `import` can build a lab from saved files, but not from a node's
     formatter = IncidentFormatter(index, devices, files.corosync, mask, inputs.name, offers_twin=offers_twin)
     incidents = _formatted_incidents(formatter, reasons, nearby_warnings, inputs)

@@ -11,8 +11,7 @@ from labctl.diagnose.checks.resource_state import find_instances
 from labctl.diagnose.why.answer import AnswerLine, ResourceAccount, fence_line, reason_line
 from labctl.diagnose.why.inquiry import Inquiry
 from labctl.diagnose.why.resource import ResourceExplainer
-from labctl.labfile.twin.passwords import masker
-from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.passwords import mask_of
 from labctl.pacemaker.cib.schema import CommandRunner
 from labctl.pacemaker.scheduler.saved import assume_online, decide_saved, use_old_words
 
@@ -55,7 +54,7 @@ class SavedCluster:
             )
         use_old_words(cib)
         # An agent's exit reason may quote a password from the configuration.
-        mask = masker(CibConfiguration(cib))
+        mask = mask_of(cib)
         for operation in cib.iterfind("status//lrm_rsc_op[@exit-reason]"):
             operation.set("exit-reason", mask(operation.attrib["exit-reason"]))
         self.cib = cib

@@ -98,8 +98,7 @@ def send_named_files(patterns: Sequence[str], limit: int) -> None:
 def main(limit: int, patterns: Sequence[str]) -> None:
     send("/etc/hostname", f"{socket.gethostname()}\n".encode())
     if journal := output_of("sh", "-c", JOURNAL, str(limit)):
-        is_cut = len(journal) == limit
-        send("/var/log/journal.log", journal.partition(b"\n")[2] if is_cut else journal, is_cut=is_cut)
+        send("/var/log/journal.log", journal, is_cut=len(journal) == limit)
     else:
         send_missing("/var/log/journal.log", "journalctl printed nothing")
     send_cluster_files(limit)

@@ -107,7 +107,8 @@ def convert(
     watchdog = properties.adapt(configuration, report)  # the watchdog timeout, or None without a watchdog
     fence_targets = [machine.name for machine in machines if machine.role != "qnetd"]
     fencing.connect(configuration, fence_targets, report, watchdog=watchdog)
-    behaviors = _agent_behaviors(configuration, catalog or AgentCatalog(), promotions or {})
+    catalog = catalog or AgentCatalog()
+    behaviors = _agent_behaviors(configuration, catalog, promotions or {})
 
     agents.replace(configuration, new_agents, report)
     attributes.declare(configuration, behaviors, stub_attributes, report)
@@ -118,7 +119,7 @@ def convert(
     old_status, measured_attributes = next(cib.iterfind("status")), _measured_attributes(behaviors)
     # The last element of the new CIB is its status section.
     twin_cib[-1] = state.carry_over(configuration, old_status, machines, report, measured_attributes)
-    passwords.remove(configuration, report)
+    passwords.remove(configuration, catalog, report)
     _warn_of_kept(new_agents, report)
     report.warnings += limits.limits(configuration)
     has_fencing = is_fencing_on(configuration.properties())

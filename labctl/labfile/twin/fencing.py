@@ -12,8 +12,8 @@ import re
 from collections.abc import Mapping, Sequence
 from xml.etree import ElementTree as ET
 
+from labctl.base.password_forms import is_secret_name
 from labctl.base.text import Text
-from labctl.labfile.twin.passwords import SECRET_NAME
 from labctl.labfile.twin.report import TwinReport
 from labctl.pacemaker.cib.configuration import PARAMETERS, CibConfiguration
 from labctl.pacemaker.cib.elements import FENCE_AGENT, is_true, milliseconds
@@ -60,7 +60,7 @@ def connect(
         report.add("fence-device", name, str(agent), f"{FENCE_AGENT} ({' '.join(targets)})")
         dropped_parameters = old_parameters.keys() - new_parameters[device].keys()
         for key in sorted(dropped_parameters):
-            report.add("password" if SECRET_NAME.search(key) else "parameter", f"{name}: {key}")
+            report.add("password" if is_secret_name(key) else "parameter", f"{name}: {key}")
     configuration.replace_parameters(new_parameters)
     if not is_fencing_on(configuration.properties()):
         return

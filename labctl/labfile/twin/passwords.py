@@ -1,108 +1,127 @@
-"""Removes passwords. A CIB does not mark them, so they are recognised by their names."""
+"""Keeps secrets out of a twin. A CIB does not mark them, so only the values on a list stay."""
 
 from __future__ import annotations
 
+import functools
 import re
-from collections.abc import Callable
+from collections.abc import Iterator
 from xml.etree import ElementTree as ET
 
+from labctl.base.password_forms import is_secret_name
+from labctl.base.password_mask import REMOVED
+from labctl.labfile.twin import attributes
 from labctl.labfile.twin.report import TwinReport
-from labctl.pacemaker.cib.configuration import CibConfiguration
-from labctl.pacemaker.cib.elements import xml_or_none
+from labctl.pacemaker.agents.catalog import AgentCatalog
+from labctl.pacemaker.agents.description import PLACEHOLDER
+from labctl.pacemaker.cib.configuration import META, PARAMETERS, PROPERTIES, CibConfiguration
+from labctl.pacemaker.cib.elements import REMOTE_AGENT, STUB_PROVIDER, ResourceAgent
+from labctl.pacemaker.cib.passwords import CIBSECRET, decides_placement, mask_of
+from labctl.pacemaker.options.table import Section, find_option
 
-REMOVED = "REMOVED"
-MIN_MASKED_LENGTH = 4
-_WORDS = (
-    r"passw|passphrase|passcode|(?<!by)(?<!com)pass(?![a-z])|pwd|(?<![a-z])pw(?![a-z])|secret|token|credential"
-    r"|community|(?:api|access|priv|private|auth|account|shared|license)[_-]?key|(?<![a-z])key$"
+# Addresses, storage and sites. The stubs, the audit and drills read some, and users' new rules test others.
+HARMLESS_NAMES = frozenset({
+    "ip", "ipv6addr", "cidr_netmask", "nic", "interface", "host_list", "node_list", "master_ip",
+    "device", "directory", "fstype", "drbd_resource", "vgname", "lvname", "volgrpname",
+    "name", "active_value", "inactive_value", "multiplier", "dampen", "failure_score",
+    "SID", "InstanceNumber", "site", "site-name", "datacenter", "region", "zone", "rack", "room",
+})  # fmt: skip
+# Settings as NAME=VALUE: a switch, and a number whose name says what it counts.
+HARMLESS_SETTING = re.compile(
+    r"(?i)[^=]*=(?:true|false|yes|no|on|off|[01]|)"
+    r"|[^=]*(?:port|timeout|interval|delay|retries|attempts|count|score)=-?[0-9]{1,7}[a-z]{0,4}"
 )
-# Every match of the patterns contains one of these strings, which are much faster to search for.
-_STEMS = ("pass", "pw", "secret", "token", "credential", "community", "key", "://", "-u")
-SECRET_NAME = re.compile(_WORDS, re.IGNORECASE)
-CIBSECRET = "lrm://"  # stands for a value in a file on the node (cibsecret(8))
-# Each pattern's first group precedes a password: in a URL, as NAME=VALUE, after an option, after curl's -u.
-_VALUE = r"""(?:"[^"]*"|'[^']*'|[^\s,;&]+)"""
-# As in "/etc/corosync/authkey: Permission denied" (strerror(3)).
-_FILE_ERROR = "No such file or directory|Permission denied|Is a directory"
-EMBEDDED = tuple(
-    re.compile(pattern, re.IGNORECASE)
-    for pattern in (
-        r"(://[^\s/:@]{0,200}:)[^\s/]{1,200}(?=@)",
-        rf"((?:{_WORDS})\w{{0,30}}[\"']?\s{{0,3}}[=:]\s{{0,3}})(?!{_FILE_ERROR}){_VALUE}",
-        rf"((?<!\S)--?[\w-]{{0,30}}(?:{_WORDS})\w{{0,30}} +)(?!-){_VALUE}",
-        r"((?<!\S)(?:-u|--user) ?[^\s:]{1,200}:)\S+",
-    )
-)
-MYSQL_OPTION = re.compile(r"((?<!\S)-u ?\S{1,200} +-p)\S+")
+# The audit finds a resource's storage by its paths. Elsewhere, a leading slash may begin a key in Base64.
+SYSTEM_DIRECTORIES = ("bin", "dev", "etc", "home", "mnt", "opt", "run", "sbin", "srv", "tmp", "usr", "var")
+PATH = re.compile(r"/(?P<top>[\w.-]+)(?:/[\w./@:+-]*)?")
+# Pacemaker Explained, "Special node attributes".
+PACEMAKER_ATTRIBUTE = re.compile(r"standby|maintenance|resource-discovery-enabled|terminate|#.*")
+NOTES = ("comment", "description")  # meta-attributes with free text
+OPTION_SECTIONS: dict[str, tuple[Section, ...]] = {
+    PROPERTIES: ("property",),
+    META: ("meta", "operation"),
+    PARAMETERS: ("operation", "operation-parameter"),
+}
 
 
-def remove(configuration: CibConfiguration, report: TwinReport) -> None:
-    """Remove the CIB's attributes that hold a password, and mask passwords inside of other text."""
-    tested_by_rules = {expression.get("attribute") for expression in configuration.element.iter("expression")}
+def remove(configuration: CibConfiguration, catalog: AgentCatalog, report: TwinReport) -> None:
+    """Drop the passwords and descriptions, and replace the values that are neither needed nor harmless.
+
+    The names of such values stay, so that a stub still accepts a change of its parameter.
+    Call it after the agents are replaced.
+    """
+    mask, placing = mask_of(configuration.element), decides_placement(configuration.element)
+    kept = {*placing, *_parameters(configuration, catalog), *_other_options(configuration)}
+    tested = {test.get("attribute") for test in configuration.element.iter("expression")}
     unwanted = set()
     for element in configuration.element.iter():
         element_name = element.get("uname") or element.get("id") or element.tag
-        description = element.get("description", "")
-        cleaned = without_passwords(description)
-        if cleaned != description:
-            element.set("description", cleaned)
-            report.add("password", f"{element_name}: description", "", REMOVED)
+        if element.attrib.pop("description", ""):
+            report.add("parameter", f"{element_name}: description")
         for pair in element.iterfind("*/nvpair"):
-            resolved_pair = configuration.resolved(pair)  # follows an id-ref
-            name = pair.get("name") or resolved_pair.get("name", "")
-            value = resolved_pair.get("value", "")
-            # Keep the node attributes that decide placement. Their names may look like a secret only because
-            # they contain a resource id, as in the promotion score master-token-db.
-            decides_placement = element.tag == "node" and (
-                name in tested_by_rules or name.startswith("master-")
-            )
-            # CIBSECRET is cibsecret(8)'s placeholder for a value in a file on the production node.
-            if value == CIBSECRET or (SECRET_NAME.search(name) and not decides_placement):
-                unwanted |= {pair, resolved_pair}
+            holder = configuration.resolved(pair)  # follows an id-ref
+            name, value = pair.get("name") or holder.get("name", ""), holder.get("value", "")
+            if holder in placing:
+                continue
+            if element.tag == "node" and name in tested and is_secret_name(name):
+                holder.set("value", REMOVED)  # a rule asks only whether it is defined
+                report.add("password", f"{element_name}: {name}", "", REMOVED)
+            elif value == CIBSECRET or is_secret_name(name):
+                unwanted |= {pair, holder}
                 report.add("password", f"{element_name}: {name}")
-            elif not decides_placement and (cleaned := without_passwords(value)) != value:  # e.g. in a URL
-                resolved_pair.set("value", cleaned)
+            elif holder not in kept and not _is_harmless(name, value):
+                holder.set("value", REMOVED)
+                report.add("parameter", f"{element_name}: {name}", "", REMOVED)
+            elif (masked := mask(value)) != value:  # e.g. in a URL, or among a file system's options
+                holder.set("value", masked)
                 report.add("password", f"{element_name}: {name}", "", REMOVED)
     configuration.remove(unwanted)
 
 
-def masker(configuration: CibConfiguration) -> Callable[[str], str]:
-    """Return a function that masks passwords in any text, such as a log line.
-
-    It masks the values of this CIB's password parameters, and anything that looks like a password.
-    """
-    secrets = set()
-    for pair in configuration.element.iter("nvpair"):
-        value = pair.get("value", "")
-        is_distinctive = len(value) >= MIN_MASKED_LENGTH and value not in ("true", "false")
-        if is_distinctive and SECRET_NAME.search(pair.get("name", "")):
-            secrets.add(value)
-    # Match only whole words, or directly after -p, because a weak password may be part of a name.
-    patterns = [
-        rf"(?:(?<![\w-])|(?<=-[pP])){re.escape(secret)}(?![\w-])"
-        for secret in sorted(secrets, key=len, reverse=True)
-    ]
-    known = re.compile("|".join(patterns) or "$^")  # "$^" matches no text
-    return lambda text: text and without_passwords(known.sub(REMOVED, text))
+def _is_harmless(name: str, value: str) -> bool:
+    return name in HARMLESS_NAMES or HARMLESS_SETTING.fullmatch(f"{name}={value}") is not None
 
 
-def mask_parameters(cib: str) -> str:
-    """Mask the passwords of a CIB's resources and alerts. Raises ValueError if it is not XML."""
-    root = xml_or_none(cib)
-    if root is None:
-        raise ValueError("not XML")
-    for section in ("resources", "alerts"):
-        for pair in root.iterfind(f"configuration/{section}//nvpair[@value]"):
-            is_secret = SECRET_NAME.search(pair.get("name", ""))
-            pair.set("value", REMOVED if is_secret else without_passwords(pair.get("value", "")))
-    return ET.tostring(root, encoding="unicode")
+def _parameters(configuration: CibConfiguration, catalog: AgentCatalog) -> Iterator[ET.Element]:
+    """Yield the nvpairs of all parameters of real agents, and of those that the twin reads of a stub."""
+    behaviors = catalog.behaviors(configuration).values()
+    storage = (PATH.match(path) for behavior in behaviors for path in behavior.provides)
+    directories = {*SYSTEM_DIRECTORIES, *(path["top"] for path in storage if path)}
+
+    @functools.cache
+    def described(agent: ResourceAgent) -> set[str]:
+        """The parameters on which the agent's description depends."""
+        if (description := catalog.description(agent)) is None:
+            return set()
+        placeholders = {match[1] for match in PLACEHOLDER.finditer(description.model_dump_json())}
+        return placeholders.union(*(variant.when for variant in description.variants))
+
+    for primitive in configuration.primitives():
+        agent = configuration.agent(primitive)
+        for owner in (*configuration.lineage(primitive), *configuration.operation_elements(primitive)):
+            for pair in configuration.pairs(owner, PARAMETERS):
+                is_path = (path := PATH.fullmatch(pair.value)) and path["top"] in directories
+                is_read = pair.name in described(agent) or pair.name.startswith(attributes.PREFIX)
+                # A fence device or a remote node has only the lab's parameters, but may inherit others.
+                is_own = owner is primitive or (agent.standard != "stonith" and agent != REMOTE_AGENT)
+                if is_path or is_read or (agent.provider != STUB_PROVIDER and is_own):
+                    yield pair.element
 
 
-def without_passwords(text: str) -> str:
-    """Replace the passwords in a text with REMOVED: those in URLs, in NAME=VALUE and in command options."""
-    lower = text.casefold()
-    if not any(stem in lower for stem in _STEMS):  # a fast test: every match contains one of these strings
-        return text
-    for pattern in (*EMBEDDED, MYSQL_OPTION):
-        text = pattern.sub(rf"\g<1>{REMOVED}", text)  # group 1 is the text before the password
-    return text
+def _other_options(configuration: CibConfiguration) -> Iterator[ET.Element]:
+    """Yield the nvpairs that Pacemaker reads itself, and the node attributes that stubs maintain."""
+    root = configuration.element
+    maintained = attributes.maintained(configuration)
+    # A rule can compare a node attribute with one of the resource's parameters or meta-attributes.
+    tests = (test for test in root.iter("expression") if test.get("value-source") in ("param", "meta"))
+    compared = {test.get("value") for test in tests}
+    for owner in root.iter():
+        for kind, sections in OPTION_SECTIONS.items():
+            for pair in configuration.pairs(owner, kind) if owner.find(kind) is not None else ():
+                if owner.tag == "node":
+                    is_read = pair.name in maintained or bool(PACEMAKER_ATTRIBUTE.fullmatch(pair.name))
+                else:
+                    is_of_agent = kind == PARAMETERS and owner.tag != "op"
+                    is_read = not is_of_agent and any(find_option(section, pair.name) for section in sections)
+                if (is_read and pair.name not in NOTES) or pair.name in compared:
+                    yield pair.element
+    yield from root.iterfind(".//utilization/nvpair")

@@ -2,38 +2,29 @@
 
 from __future__ import annotations
 
-import json
 import os
 import platform
 import re
-import shlex
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
-from urllib.parse import quote_plus
 
 import labctl
 from labctl.base import revision
 from labctl.base.errors import LabError
 from labctl.base.files import tail
+from labctl.base.password_mask import PasswordMask
 from labctl.base.paths import LabPaths, image_store, lab_paths
 from labctl.bubble import start as bubble
 from labctl.host.needs import HostFinding
 from labctl.lab import resolved, verdicts
 from labctl.lab.down import labs
+from labctl.lab.passwords import configured_passwords, generated_keys, variables_of
 from labctl.lab.up.request import mode_of
-from labctl.labfile.sections import Credentials
 
 FORMAT = 1
 LOG_BYTES = 32 * 1024
-REDACTED = "[redacted]"
-SHORTEST_VARIABLE = 4  # a variable with a value such as 1 would blank out every such digit
-_CREDENTIALS = re.compile(
-    r"""(?P<url>://)[^/\s]+(?=@)
-      | (?P<key>(?:password|passwd|secret|token|authorization)\\?["']?\s*[=:]\s*).+""",
-    re.IGNORECASE | re.VERBOSE,
-)
 
 
 def bug_report(findings: Sequence[HostFinding]) -> dict[str, Any]:
@@ -50,7 +41,8 @@ def bug_report(findings: Sequence[HostFinding]) -> dict[str, Any]:
         "build_logs": _logs(image_store(), "logs/*.log"),
         "labs": {name: _lab(lab_paths(name)) for name in labs()},
     }
-    return {key: _redacted(value, ()) for key, value in document.items()}
+    mask = PasswordMask()
+    return {key: mask.in_document(value) for key, value in document.items()}
 
 
 def _host() -> dict[str, Any]:
@@ -73,11 +65,14 @@ def _lab(paths: LabPaths) -> dict[str, Any]:
     """A lab whose secrets cannot be read contributes no logs, because they could not be redacted."""
     try:
         record = resolved.load(paths)
-        keys = json.loads((paths.secrets / "secrets.json").read_text())
     except (LabError, OSError, ValueError) as error:
         return {"unreadable": type(error).__name__}
     if record is None:
         return {"unreadable": "no record"}
+    if (keys := generated_keys(paths)) is None:
+        return {"unreadable": "no keys"}
+    variables = [value for _, value in variables_of(record)]  # a bug report needs none of them
+    mask = PasswordMask([*keys, *configured_passwords(record), *variables])
     return {
         "version": record.version,
         "running": bubble.find(paths) is not None,
@@ -88,25 +83,8 @@ def _lab(paths: LabPaths) -> dict[str, Any]:
         "nodes": len(record.lab.nodes),
         "until": record.until.value,
         "pace": record.timeout_factor,
-        "logs": _redacted(_logs(paths.logs, "*.log"), set(_secrets(record, keys))),
+        "logs": mask.in_document(_logs(paths.logs, "*.log")),
     }
-
-
-def _secrets(record: resolved.ResolvedLab, keys: Mapping[str, str]) -> Iterator[str]:
-    """Each line of each secret of a lab, in the forms that a log may hold."""
-    lab = record.lab
-    variables = [*record.options.variables.values()]
-    variables += [value for node in lab.nodes for value in node.extras.environment.values()]
-    values = {
-        *keys.values(),
-        *lab.credentials.model_dump().values(),
-        lab.fencing.password,
-        *(lab.storage.chap.model_dump().values() if lab.storage.chap else ()),
-        *(value for value in variables if len(value) >= SHORTEST_VARIABLE),
-    }
-    for value in filter(None, values - {Credentials().root_password}):  # the default is documented
-        for line in filter(str.strip, value.splitlines()):
-            yield from (line, json.dumps(line)[1:-1], quote_plus(line), shlex.quote(line))
 
 
 def _logs(directory: Path, pattern: str) -> dict[str, list[str]]:
@@ -116,15 +94,3 @@ def _logs(directory: Path, pattern: str) -> dict[str, list[str]]:
 def _tail(path: Path) -> list[str]:
     """The complete lines in the last LOG_BYTES of a file: half of a secret would not be recognised."""
     return tail(path, LOG_BYTES).splitlines()
-
-
-def _redacted(value: Any, secrets: Collection[str]) -> Any:
-    if isinstance(value, dict):
-        return {key: _redacted(item, secrets) for key, item in value.items()}
-    if isinstance(value, list):
-        return [_redacted(item, secrets) for item in value]
-    if not isinstance(value, str):
-        return value
-    for secret in sorted(secrets, key=len, reverse=True):
-        value = value.replace(secret, REDACTED)
-    return _CREDENTIALS.sub(lambda found: (found["url"] or found["key"]) + REDACTED, value)

@@ -12,6 +12,7 @@ from labctl.base import run
 from labctl.base.callers import caller_environment
 from labctl.base.deadline import scaled
 from labctl.base.errors import TimedOut
+from labctl.base.password_mask import PasswordMask
 from labctl.base.run import RunResult
 from labctl.base.text import Joined, Text, printable
 from labctl.lab.transport import Transport
@@ -50,7 +51,9 @@ class ClientSite:
 
 def describe_output(result: RunResult) -> str:
     """Return the end of a command's output on one line, and how the command ended."""
-    output = printable(" ".join(f"{result.stdout}\n{result.stderr}"[-SHOWN_CHARACTERS:].split()))
+    # Mask before the cut, which could separate a password from its name.
+    masked = PasswordMask().in_file(f"{result.stdout}\n{result.stderr}"[-4 * SHOWN_CHARACTERS :])
+    output = printable(" ".join(masked[-SHOWN_CHARACTERS:].split()))
     ending = Text("timed out") if result.timed_out else Text("exit code {code}", code=result.rc)
     return Joined("", [output or Text("no output"), " (", ending, ")"])
 

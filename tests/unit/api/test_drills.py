@@ -1,6 +1,7 @@
 """Lab.drill(): its options, its sequence of faults, and interruptions. The testbed is a stand-in."""
 
 import json
+import re
 from types import SimpleNamespace
 
 import pytest
@@ -8,11 +9,14 @@ import pytest
 from labctl import Cancellation, Context, Lab
 from labctl.api import evidence
 from labctl.base.context import cancellation
-from labctl.base.errors import INTERRUPTED, OK, USAGE, Cancelled
+from labctl.base.errors import INTERRUPTED, OK, USAGE, ActionFailed, Cancelled
+from labctl.base.run import RunResult
+from labctl.base.text import Text
 from labctl.cli.main import run
 from labctl.trials.drills import cleanup, drill, plan, preflight, steps
 from tests.fakes import recorded
 from tests.fakes.drill import FakeObserver, actions_on, prepared_with
+from tests.rig.cibs import cib, primitive
 from tests.rig.errors import raises_code, refuses
 
 
@@ -25,6 +29,7 @@ def cleaned(running_lab, monkeypatch):
 
     calls = []
     running_lab.script(recorded.PROBE, recorded.answer())  # no corosync.conf: the lab file's cluster
+    running_lab.script(["cibadmin", "--query"], RunResult((), 0, cib(primitive("db", pw="of-the-cib")), ""))
     monkeypatch.setattr(preflight, "claim", lambda *_: None)
     monkeypatch.setattr(drill, "prepared", prepared)
     monkeypatch.setattr(cleanup, "clear", lambda *_: calls.append("clear"))
@@ -96,6 +101,20 @@ def test_only_a_failed_drill_saves_evidence_and_does_so_before_the_cleanup(clean
     assert Lab("x").drill("failover", evidence=tmp_path).evidence == str(tmp_path)
     assert cleaned == ["clear", "evidence", "clear"]
     assert json.loads((tmp_path / "drill.json").read_text())["failed"] == 1
+
+
+def test_no_file_of_a_drill_has_a_password(cleaned, monkeypatch, tmp_path):
+    def fail(*_):
+        raise ActionFailed(Text("{error}", error="refused: of-the-cib Tulip4711 password=hunter2"))
+
+    monkeypatch.setattr(evidence, "save_evidence", lambda _, parent, **__: SimpleNamespace(directory=parent))
+    monkeypatch.setitem(steps.STEPS, "failover", fail)
+    files = {"evidence": tmp_path, "junit": tmp_path / "junit.xml", "html": tmp_path / "page.html"}
+    Lab("x").drill("failover", probe="PGPASSWORD=Tulip4711 psql", resource="db", **files)
+    for name in ("drill.json", "drill.html", "junit.xml", "page.html"):
+        text = (tmp_path / name).read_text()
+        assert "refused: REMOVED REMOVED password=REMOVED" in text
+        assert not re.search("of-the-cib|Tulip4711|hunter2", text)
 
 
 def test_a_cancelled_drill_cleans_up(cleaned, monkeypatch):

@@ -2,7 +2,10 @@
 
 import base64
 import bz2
+import gzip
+import hashlib
 import json
+import lzma
 import os
 import zlib
 from pathlib import Path
@@ -11,10 +14,15 @@ import pytest
 
 from labctl import Lab
 from labctl.api import evidence
+from labctl.api.evidence_masking import MAX_UNPACKED_BYTES
 from labctl.base.errors import LabError
 from labctl.base.run import RunResult
 from labctl.guest.scripts import collect_files
+from labctl.lab import resolved
+from labctl.nodes.cluster import secrets
+from labctl.pacemaker.cib.elements import parse_xml
 from labctl.pacemaker.report import open_report
+from tests.rig.cibs import cib, pairs, primitive
 from tests.rig.errors import raises_code
 
 CIB = b"""<cib validate-with="pacemaker-3.0" epoch="1"><configuration>
@@ -56,31 +64,112 @@ def test_it_is_private_and_is_read_as_a_report(lab, tmp_path):
     assert evidence.save_evidence(lab, tmp_path / "new", name="test_a[../b c]").directory != str(directory)
 
 
-def test_the_passwords_of_a_cib_are_masked():
-    contents, _ = evidence.unpack_files(output(FILES))
-    for text in (
-        contents[collect_files.CIB[1:]],
-        bz2.decompress(contents[f"{collect_files.INPUTS[1:]}/pe-input-1.bz2"]),
-    ):
-        assert b"hunter2" not in text
-        assert b"10.0.0.1" in text
+def saved_files(running_lab, tmp_path, files, **options):
+    """The files of node1 in the evidence by their paths in the node, and the notes on that node."""
+    running_lab.script(["python3", "-IS", "-c"], RunResult((), 0, output(files), ""))
+    saved = evidence.save_evidence(Lab("x"), tmp_path / "saved", **options)
+    node = Path(saved.directory, "node1")
+    contents = {f"/{file.relative_to(node)}": file.read_bytes() for file in node.rglob("*") if file.is_file()}
+    return contents, [note for note in saved.incomplete if note.startswith("node1: ")]
 
 
-def test_a_damaged_file_or_a_path_outside_is_left_out_and_named():
-    files = {"/a/../../b": b"", f"{collect_files.INPUTS}/pe-input-2.bz2": b"\0\0", "/good": b"x"}
-    contents, notes = evidence.unpack_files(output(files))
-    assert (contents, len(notes)) == ({"good": b"x"}, 2)
+def test_the_passwords_of_the_whole_cib_are_masked_in_every_file(running_lab, tmp_path):
+    def attributes(**values):
+        return pairs("instance_attributes", next(iter(values)), **values)
+
+    history = '<lrm><lrm_rsc_op id="o" exit-reason="hunter2 was refused"/></lrm>'
+    transient = attributes(
+        **{"vault_token": "Aster0815", "master-token": "1000", "fail-count-secret#stop_0": "1"}
+    )
+    whole = cib(
+        primitive("bmc", pw="hunter2", ip="10.0.0.1", dsn="pg://app:Poppy77@db"),
+        f'<node id="1" uname="node1">{attributes(bmc_pw="Lilac1234")}</node>',
+        properties={"api_key": "Peony5555"},
+        status=f"<node_state><transient_attributes>{transient}</transient_attributes>{history}</node_state>",
+    )
+    words = "hunter2 Lilac1234 Peony5555 Aster0815 Poppy77 formerly of-the-caller"
+    older = f"{collect_files.INPUTS}/pe-input-1.bz2"
+    files = {
+        collect_files.CIB: whole.encode(),
+        older: bz2.compress(whole.replace("Peony5555", "formerly").encode()),
+        "/var/log/journal.log": f"shop: tried {words}\n".encode(),
+    }
+    contents, notes = saved_files(running_lab, tmp_path, files, passwords=["of-the-caller"])
+    assert (contents["/var/log/journal.log"], notes) == (b"shop: tried" + b" REMOVED" * 7 + b"\n", [])
+    for text in (contents[collect_files.CIB], bz2.decompress(contents[older])):
+        assert [secret for secret in words.split() if secret.encode() in text] == []
+        values = {pair.get("value") for pair in parse_xml(text.decode()).iter("nvpair")}
+        assert values == {"REMOVED", "10.0.0.1", "pg://REMOVED@db", "1000", "1"}
+
+
+def test_the_labs_own_passwords_and_keys_are_masked(running_lab, tmp_path):
+    paths = Lab("x").paths
+    record = resolved.load(paths)
+    fencing = record.lab.fencing.model_copy(update={"password": "bmc-word"})
+    resolved.save(
+        paths, record.model_copy(update={"lab": record.lab.model_copy(update={"fencing": fencing})})
+    )
+    token = secrets.load_or_make(paths.secrets, "x").pcs_token
+    line = f"centos got bmc-word and {token}\n"
+    paths.logs.mkdir(exist_ok=True)
+    (paths.logs / "labd.log").write_text(line)
+    contents, _ = saved_files(running_lab, tmp_path, {"/a.log": line.encode()})
+    [own_log] = tmp_path.glob("saved/*/labctl/labd.log")
+    assert contents["/a.log"] == own_log.read_bytes() == b"centos got REMOVED and REMOVED\n"
+
+
+@pytest.mark.parametrize(
+    ("pack", "unpack"),
+    [
+        (lambda text: text.encode("euc_kr"), lambda data: data.decode("euc_kr")),
+        (lambda text: text.encode("utf_16"), lambda data: data.decode("utf_16")),
+        *(
+            (
+                lambda text, m=module: m.compress(text.encode()),
+                lambda data, m=module: m.decompress(data).decode(),
+            )
+            for module in (gzip, bz2, lzma)
+        ),
+    ],
+)
+def test_a_collected_file_keeps_its_encoding_and_compression(running_lab, tmp_path, pack, unpack):
+    contents, _ = saved_files(
+        running_lab, tmp_path, {"/a.log.1": pack("접속 실패: password=hunter2 port=1\n")}
+    )
+    assert unpack(contents["/a.log.1"]) == "접속 실패: password=REMOVED port=1\n"
+
+
+def test_a_binary_file_keeps_its_layout(running_lab, tmp_path):
+    noise = hashlib.shake_256().digest(5000)
+    files = {"/core": noise + b"\0PGPASSWORD=hunter2\0" + noise}
+    assert saved_files(running_lab, tmp_path, files)[0] == {
+        "/core": noise + b"\0PGPASSWORD=*******\0" + noise
+    }
+
+
+def test_a_file_that_cannot_be_masked_or_is_outside_is_left_out_and_named(running_lab, tmp_path):
+    left_out = {
+        "/a/../../b": b"",
+        f"{collect_files.INPUTS}/pe-input-2.bz2": b"\0\0",
+        "/cut.gz": gzip.compress(b"password=hunter2")[:-4],
+        "/bomb.gz": gzip.compress(bytes(MAX_UNPACKED_BYTES + 1), 1),
+        "/logs.zip": b"PK\x03\x04",
+        "/etc/corosync/authkey": b"random",
+    }
+    contents, notes = saved_files(running_lab, tmp_path, left_out | {"/good": b"x"})
+    assert contents == {"/good": b"x"}
+    assert [path for path in left_out if not any(path in note for note in notes)] == []
 
 
 def test_named_files_share_their_limit(tmp_path, capsys):
     (tmp_path / "small.log").write_bytes(b"s" * 100)
-    (tmp_path / "large.log").write_bytes(b"l" * 5000 + b"end")
+    (tmp_path / "large.log").write_bytes(b"password=" + b"l" * 5000 + b"\nend")
     os.mkfifo(tmp_path / "pipe")
     collect_files.send_named_files([str(tmp_path), f"{tmp_path}/*.log", "/no/such/file"], 1000)
     contents, notes = evidence.unpack_files(capsys.readouterr().out)
     assert {Path(path).name: content for path, content in contents.items()} == {
         "small.log": b"s" * 100,
-        "large.log": b"l" * 897 + b"end",
+        "large.log": b"end",  # without the line that lost its beginning
     }
     assert [note.partition(":")[0] for note in notes] == ["/no/such/file", f"{tmp_path}/large.log"]
 

@@ -10,6 +10,7 @@ import pytest
 from junitparser import JUnitXml
 
 from labctl.api.common.result import CheckReport
+from labctl.base.password_mask import PasswordMask
 from labctl.cli.output.status_text import headline, node_table, resource_table
 from labctl.diagnose.checks.lab_checks import validate
 from labctl.diagnose.checks.report import write_junit
@@ -226,16 +227,14 @@ def test_a_cluster_that_does_not_run_is_not_named(lab: LabSpec) -> None:
 
 
 @pytest.mark.parametrize(
-    ("hint", "is_private"),
+    "hint",
     [
-        ("labctl exec node1 -- pcs host auth -u hacluster -p made-up node2", True),
-        ("pcs stonith update bmc password=made-up", True),
-        ("the agent says: cannot log in with swordfish", True),
-        ("mkdir -p /srv", False),
+        "labctl exec node1 -- pcs host auth -u hacluster -p made-up node2",
+        "pcs stonith update bmc password=made-up",
+        "the agent says: cannot log in with swordfish",
     ],
 )
-def test_a_junit_file_that_quotes_a_password_is_private(tmp_path, hint, is_private):
-    (file := tmp_path / "junit.xml").touch()
-    file.chmod(0o644)
-    write_junit([failed("check", None, "It failed.", hint)], file, "suite", passwords=["", "swordfish"])
-    assert file.stat().st_mode & 0o777 == (0o600 if is_private else 0o644)
+def test_a_junit_file_has_no_password(tmp_path, hint):
+    file = tmp_path / "junit.xml"
+    write_junit([failed("check", None, hint, hint)], file, "suite", mask=PasswordMask(["", "swordfish"]))
+    assert file.read_text().count(hint.replace("made-up", "REMOVED").replace("swordfish", "REMOVED")) == 3

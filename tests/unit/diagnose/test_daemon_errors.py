@@ -5,10 +5,8 @@ from types import SimpleNamespace
 
 import pytest
 
+from labctl.base.password_mask import PasswordMask
 from labctl.diagnose.daemon_errors import RESTART_SCHEDULED, STARTED, STARTING, STOPPING, last_errors
-from labctl.diagnose.incidents.masking import PasswordMask
-from labctl.pacemaker.cib.configuration import CibConfiguration
-from labctl.pacemaker.cib.elements import parse_xml
 
 JOBS = (RESTART_SCHEDULED, STARTED, STARTING, STOPPING)
 
@@ -23,7 +21,7 @@ def quoted(*entries):
             fields = {"MESSAGE": "job", "MESSAGE_ID": entry, "PRIORITY": "6", "SYSLOG_IDENTIFIER": "systemd"}
         lines.append(json.dumps(fields | {"__REALTIME_TIMESTAMP": str(at * 10**6)}))
     node = SimpleNamespace(run=lambda *_, **__: SimpleNamespace(stdout="\n".join(lines)))
-    cause = last_errors(node, "node1", "d", PasswordMask(CibConfiguration(parse_xml("<cib/>"))))
+    cause = last_errors(node, "node1", "d", PasswordMask())
     return cause and cause.text.partition("reported: ")[2]
 
 

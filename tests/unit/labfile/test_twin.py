@@ -15,7 +15,7 @@ from labctl.base.errors import BadFile, HostLacks, UsageError
 from labctl.lab.up.options import UpOptions
 from labctl.lab.up.request import UpRequest, asked_for
 from labctl.labfile.load import load_lab
-from labctl.labfile.twin import output, passwords
+from labctl.labfile.twin import output
 from labctl.labfile.twin.convert import convert
 from labctl.labfile.twin.limits import limits
 from labctl.labfile.twin.report import TwinReport
@@ -133,31 +133,53 @@ def test_a_password_is_dropped_with_the_references_to_it(name):
     assert "id-ref" not in twin.cib_text
 
 
-@pytest.mark.parametrize(
-    "value",
-    [
-        "postgres://app:hunter2@db/shop",
-        "username=a,password=hunter2,ro",
-        "host=db password='hunter2 hunter2' port=1",
-        "--user app --db-password hunter2 -v",
-        "-u app:hunter2",
-        "-uroot -phunter2",
-        '{"token": "hunter2"}',
-    ],
-)
-def test_a_password_inside_a_value_is_removed(value):
-    assert "hunter2" not in passwords.without_passwords(value)
+def test_a_kept_agent_has_its_parameters_without_the_passwords_inside():
+    given = {"dsn": "host=db password=hunter2 port=1", "flavor": "plain", "url": "http://a:80/b@c"}
+    twin = twin_of(cib(primitive("a", **given, stored="lrm://")), keep=["app"])
+    assert parameters(twin, "a") == given | {"dsn": "host=db password=REMOVED port=1"}
 
 
-def test_other_parameters_stay():
-    harmless = {
-        "bypass": "1",
-        "passive": "yes",
-        "key_file": "/k",
-        "url": "http://a:80/b@c",
-        "options": "-p 80",
-    }
-    assert parameters(twin_of(cib(primitive("a", **harmless, stored="lrm://"))), "a") == harmless
+def test_a_secret_with_an_unusual_name_stays_nowhere():
+    unusual = {"magic": "hunter2", "blob": "/hunter2+Zm9v/YmFy", "pin": "73737373", "comment": "hunter2"}
+
+    def options(kind, name):
+        return pairs(kind, name, **unusual)
+
+    monitor = f'<op id="o" name="monitor" interval="9">{options("instance_attributes", "of-op")}</op>'
+    inside = f"{options('meta_attributes', 'meta')}<operations>{monitor}</operations>"
+    resources = (
+        primitive("a", inside=inside, **unusual).replace('id="a"', 'id="a" description="hunter2"')
+        + f'<template id="t" class="lsb" type="x">{options("instance_attributes", "of-template")}</template>'
+        + f'<group id="g">{options("instance_attributes", "of-group")}'
+        + f"{primitive('f', 'stonith:fence_x')}</group>"
+    )
+    listed = f'<node id="1" uname="a">{options("instance_attributes", "n")}</node><node id="2" uname="b"/>'
+    transient = f'<transient_attributes id="2">{options("instance_attributes", "s")}</transient_attributes>'
+    status = (
+        f'<node_state id="2" uname="b" in_ccm="true" crmd="online" join="member">{transient}</node_state>'
+    )
+    defaults = f"<rsc_defaults>{options('meta_attributes', 'defaults')}</rsc_defaults>"
+    twin = twin_of(cib(resources, listed, properties=unusual, more=defaults, status=status))
+    assert not re.search("hunter2|7373", twin.cib_text + twin.lab_file + repr(twin.report))
+    assert parameters(twin, "a") == dict.fromkeys(unusual, "REMOVED")  # the stub still declares them
+    assert "parameter     a: magic: REMOVED" in [change.line for change in twin.report.substitutions]
+
+
+def test_the_parameters_that_a_twin_needs_or_that_are_harmless_stay():
+    harmless = {"passive": "yes", "key_file": "/etc/k", "datadir": "/shop/db", "port": "5432", "tier": "gold"}
+    storage = {"device": "nas:/shop", "directory": "/shop", "fstype": "nfs", "options": "ro,hard"}
+    rule = (
+        '<rsc_location id="l" rsc="a"><rule id="r" score="9">'
+        '<expression id="e" attribute="class" operation="eq" value="tier" value-source="param"/>'
+        '<expression id="d" attribute="bmc_password" operation="defined"/></rule></rsc_location>'
+    )
+    of_node = {"class": "gold", "standby": "on", "site": "east", "bmc_password": "hunter2"}
+    listed = f'<node id="1" uname="a">{pairs("instance_attributes", "n", **of_node)}</node>'
+    resources = primitive("a", **harmless) + primitive("fs", "ocf:heartbeat:Filesystem", **storage)
+    twin = twin_of(cib(resources, listed + '<node id="2" uname="b"/>', rule))
+    assert (parameters(twin, "a"), parameters(twin, "fs")) == (harmless, storage)
+    kept = {pair.get("name"): pair.get("value") for pair in twin.cib.iterfind("configuration/nodes//nvpair")}
+    assert kept == of_node | {"bmc_password": "REMOVED"}
 
 
 @pytest.mark.parametrize(

@@ -106,7 +106,7 @@ class FaultType(ABC):
         return {}
 
     def effect_on_host(self, connection: LabConnection, fault: Fault) -> str:  # noqa: ARG002
-        """Return a note for the user if the active fault affects the host, too."""
+        """Return a note for the user if the active fault affects the host too, or the host limits it."""
         return ""
 
     def conflicts(self, fault: Fault, other: Fault) -> bool:

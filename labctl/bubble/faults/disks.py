@@ -8,13 +8,13 @@ from typing import Any
 
 from labctl.base.errors import unknown
 from labctl.base.text import Text
-from labctl.bubble.faults import flows, nft
+from labctl.bubble.faults import flows, host_sessions, nft
 from labctl.bubble.faults.base import DISK_CHECKS, DaemonAccess, FaultType, LabConnection
 from labctl.bubble.faults.flows import Cable, Flow
 from labctl.bubble.faults.network import FrameFilter
 from labctl.bubble.faults.record import ActiveFault, Fault
 from labctl.nodes.engine.base import File
-from labctl.nodes.storage.base import CONFIG, LIO, PROGRAM, TARGET
+from labctl.nodes.storage.base import CONFIG, PROGRAM, TARGET
 
 REDUCED_CONFIG = "/run/labctl-without.json"
 SECONDS = 60.0
@@ -61,7 +61,7 @@ class TargetGone(FrameFilter):
 
         With the lio driver, the host logs in for the containers, and that traffic bypasses the lab's network.
         """
-        if connection.lab.storage.driver == LIO and not connection.lab.has_vms:
+        if host_sessions.are_used(connection):
             return {"sessions": True}
         target = (Cable(TARGET, "eth0", connection.lab.storage.network),)
         # Drop the frames from and to the target; the empty group stands for every other machine.

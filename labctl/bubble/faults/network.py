@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 
 from labctl.base.errors import UsageError
 from labctl.base.text import Text
-from labctl.bubble.faults import amount, flows, nft
+from labctl.bubble.faults import amount, flows, host_sessions, nft
 from labctl.bubble.faults.base import (
     DISK_CHECKS,
     LINK_CHECKS,
@@ -44,7 +44,21 @@ MIN_BURST_BYTES = 128 * 1024
 LINK_OPTIONS = frozenset({"nodes", "between", "one_way", "networks"})
 
 
-class FrameFilter(FaultType):
+class NetworkFault(FaultType):
+    """The base of the kinds that act on the lab's networks. disconnects: no traffic passes."""
+
+    disconnects: ClassVar[bool] = False
+
+    def require_effect(self, connection: LabConnection, fault: Fault) -> None:
+        """Raise HostLacks if a node would keep disks that it should lose, or that the fault is aimed at."""
+        if self.disconnects or fault.networks:
+            host_sessions.require_unaffected(connection, fault)
+
+    def effect_on_host(self, connection: LabConnection, fault: Fault) -> str:
+        return host_sessions.warning(connection, fault)
+
+
+class FrameFilter(NetworkFault):
     """The base of the kinds that drop frames on the lab's bridges."""
 
     options = LINK_OPTIONS
@@ -54,7 +68,9 @@ class FrameFilter(FaultType):
         self._interfaces: dict[str, list[tuple[int, str]]] = {}  # as of each fault's last rule update
 
     def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:
-        return {**flows.to_plan(flows_of(connection, fault)), "action": self.action(fault)}
+        plan = {**flows.to_plan(flows_of(connection, fault)), "action": self.action(fault)}
+        self.require_effect(connection, fault)
+        return plan
 
     def action(self, fault: Fault) -> str:
         """Return the nft statements that apply to the affected frames.
@@ -95,6 +111,7 @@ class Cut(FrameFilter):
     example = "cut --between node1,node2/node3"
     breaks = "links"
     drill_target = "split"
+    disconnects = True
 
 
 class Unplug(FrameFilter):
@@ -106,6 +123,7 @@ class Unplug(FrameFilter):
     options = frozenset({"nodes", "networks"})
     fails = ("network.addresses", *FrameFilter.fails)
     breaks = "links"
+    disconnects = True
 
     def unsupported(self, connection: LabConnection, nodes: Sequence[NodeSpec]) -> Unsupported | None:
         uses_external_libvirt = connection.paths.libvirt_uri_file.exists()
@@ -171,7 +189,7 @@ class Rate(FrameFilter):
         return f"limit rate over {rate} bytes/second burst {burst} bytes drop"
 
 
-class Delay(FaultType):
+class Delay(NetworkFault):
     name = "delay"
     description = Text("Delay the packets that the node sends.")
     example = "delay node2 --amount 100ms"
@@ -204,6 +222,7 @@ class Delay(FaultType):
             node: [interface.name for interface in _interfaces(connection, fault, node)]
             for node in fault.nodes
         }
+        self.require_effect(connection, fault)
         return {"legs": interfaces, "milliseconds": max(1, round(delay * 1000))}
 
     def cleared_by_reboot(self, fault: ActiveFault) -> bool:  # noqa: ARG002

@@ -129,6 +129,46 @@ def test_unsupported_faults_name_their_fix(connection: LabConnection, engine: Fa
     assert "iproute-tc" in refused(connection, Fault("delay", ("node1",)), HOST_LACKS).fix
 
 
+def with_driver(connection, driver):
+    storage = connection.lab.storage.model_copy(update={"driver": driver})
+    return replace(connection, lab=connection.lab.model_copy(update={"storage": storage}))
+
+
+@pytest.mark.parametrize(
+    "fault",
+    [
+        Fault("cut", ("node1",)),
+        Fault("cut", ("node1",), one_way=True),
+        Fault("cut", ("node1", "node2"), networks=("internal", "storage")),
+        Fault("unplug", ("node1",)),
+        *(Fault(kind, ("node1",), networks=("storage",)) for kind in ("unplug", "loss", "rate", "delay")),
+    ],
+)
+def test_a_fault_that_would_miss_the_sessions_of_lio_is_refused(connection, engine, fault) -> None:
+    engine.script(["sh"], RunResult(("tc",), 0, "", ""))
+    error = refused(with_driver(connection, "lio"), fault, HOST_LACKS)
+    assert error.code == "fault.unsupported"
+    assert "--network default --network internal" in error.fix
+    assert kind_of(fault.kind).plan(with_driver(connection, "userspace"), fault)
+
+
+@pytest.mark.parametrize(
+    ("fault", "has_note"),
+    [
+        (Fault("cut", between="node1/node2,node3"), False),
+        (Fault("cut", between="node1/node2", networks=("storage",)), False),
+        (Fault("cut", ("node1",), networks=("default", "internal")), False),
+        (Fault("unplug", ("node1",), networks=("internal",)), False),
+        (Fault("target-gone"), False),
+        (Fault("loss", ("node1",)), True),
+    ],
+)
+def test_lio_allows_the_other_network_faults(connection, fault, has_note) -> None:
+    kind, with_lio = kind_of(fault.kind), with_driver(connection, "lio")
+    assert kind.plan(with_lio, fault)
+    assert bool(kind.effect_on_host(with_lio, fault)) == has_note
+
+
 def test_a_network_without_the_node(connection: LabConnection) -> None:
     """No card at all would stand for everybody's."""
     nodes = [node.model_copy(update={"interfaces": node.interfaces[:1]}) for node in connection.lab.nodes]

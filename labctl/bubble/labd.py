@@ -36,6 +36,7 @@ from labctl.bubble.power import BmcPower, PowerSupply
 from labctl.bubble.resets import ResetTracer
 from labctl.bubble.settings import BubbleForward, BubbleSettings
 from labctl.bubble.write_saver import WriteSaver
+from labctl.guest.initiator.loop_devices import detach_orphans
 from labctl.host.peers import PeerUidFilter
 from labctl.nodes.engine.base import Engine
 from labctl.nodes.engine.podman import PodmanEngine
@@ -46,6 +47,7 @@ from labctl.nodes.storage.cut import cut, cut_at_vm_target
 log = logging.getLogger("labctl.labd")
 
 APPLIANCE_STARTS_PER_MINUTE = 5
+UNMOUNT_SECONDS = 2.0  # the mounts of a container that has exited are normally gone by then
 
 
 def main() -> int:
@@ -213,6 +215,7 @@ def watch_containers(
             for name, code in exits(engine, stop, started):
                 log.info("%s went down with exit code %d", name, code)
                 stale_mounts.release(podman_socket)
+                threading.Timer(UNMOUNT_SECONDS, detach_orphans).start()
                 if name in engine.appliances():
                     # An appliance that was stopped on purpose exits with 0, and stays off.
                     if code != 0 and _may_restart(starts.setdefault(name, [])):

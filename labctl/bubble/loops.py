@@ -1,7 +1,7 @@
 """Hides the labs' loop devices from the host's udev, and removes them with the labs.
 
 Loop devices belong to the whole kernel. A node's initiator takes a free one (loop(4), LOOP_CTL_GET_FREE), and
-the kernel creates one if none is free. A device is detached when its initiator exits, but it is not removed.
+the kernel creates one if none is free. It stays after its use.
 """
 
 from __future__ import annotations

@@ -294,7 +294,9 @@ def stop(paths: LabPaths) -> bool:
 
     Returns whether the lab's namespaces (its bubble) were running.
     """
-    from labctl.nodes.engine import node_disk  # `exec` imports this module, and must start fast
+    # `exec` imports this module, and must start fast.
+    from labctl.guest.initiator.loop_devices import detach_orphans
+    from labctl.nodes.engine import node_disk
 
     bubble = _find_even_if_killed(paths)
     # A process that waits for a disk that a fault has stalled cannot be killed.
@@ -314,6 +316,7 @@ def stop(paths: LabPaths) -> bool:
             os.waitpid(bubble.outer, 0)
     remove_cgroups(paths)
     node_disk.await_release(paths.root)
+    detach_orphans()
     loops.unhide(paths)
     apparmor.remove_namespace(paths)
     return bubble is not None

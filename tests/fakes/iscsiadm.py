@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from labctl.guest import command
-from labctl.guest.initiator import database, login, state
+from labctl.guest.initiator import database, device_nodes, login, state
 from labctl.guest.iscsiadm import main as iscsiadm
 
 BLOCKS = "iqn.2023-02.com.example:blocks"
@@ -77,6 +77,7 @@ def make_cli(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.Cap
     (tmp_path / "kept" / "told-iscsiadm").touch()
     (tmp_path / "etc" / "initiatorname.iscsi").write_text(f"InitiatorName={NODE1}\n")
     monkeypatch.setattr(database, "CONFIG", tmp_path / "etc")
+    monkeypatch.setattr(device_nodes, "DEV", tmp_path / "dev")
     monkeypatch.setattr(database, "root", lambda: tmp_path / "etc")
     monkeypatch.setattr(state, "RUN", tmp_path / "run")
     monkeypatch.setattr(state, "KEPT", tmp_path / "kept")

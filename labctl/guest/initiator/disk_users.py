@@ -1,29 +1,30 @@
-"""Finds out which disks this node still uses, without opening them.
-
-An exclusive open would ask the kernel, but a mount or mkfs at the same moment would then fail with EBUSY.
-"""
+"""Finds the disks that keep a session from logging out."""
 
 from __future__ import annotations
 
-import contextlib
+import errno
 import os
 from pathlib import Path
 
-MOUNT_TABLE = Path("/proc/self/mountinfo")
+from labctl.guest.initiator import database, device_nodes, state
 
 
-def mounted_devices() -> set[int]:
-    """The device numbers of all mounted file systems: the third field in proc_pid_mountinfo(5)."""
-    numbers = (line.split(b" ")[2].split(b":") for line in MOUNT_TABLE.read_bytes().splitlines())
-    return {os.makedev(int(major), int(minor)) for major, minor in numbers}
+def blocking_logout(session: state.Document) -> list[Path]:
+    """Return the session's disks that are in use, since a logout would discard their later writes.
+
+    open-iscsi refuses such a logout with iscsid.safe_logout = Yes (session_logout_task() in usr/initiator.c).
+    Here that is the default.
+    """
+    if database.settings().get("iscsid.safe_logout", "Yes") != "Yes":
+        return []
+    paths = (device_nodes.DEV / disk["name"] for disk in session["disks"])
+    return [path for path in paths if is_held(path)]
 
 
-def open_files() -> set[str]:
-    """The paths of all files that a process has open. stat(2) could block on them, and readlink(2) cannot."""
-    paths = set()
-    for pid in filter(str.isdigit, os.listdir("/proc")):  # noqa: PTH208 (pathlib takes three times as long)
-        with contextlib.suppress(OSError), os.scandir(f"/proc/{pid}/fd") as descriptors:  # it may have exited
-            for descriptor in descriptors:
-                with contextlib.suppress(OSError):
-                    paths.add(os.readlink(descriptor))  # noqa: PTH115
-    return paths
+def is_held(device: Path) -> bool:
+    """Whether a mounted file system, LVM or swap holds a disk or one of its partitions (open(2), O_EXCL)."""
+    try:
+        os.close(os.open(device, os.O_RDONLY | os.O_EXCL | os.O_CLOEXEC))
+    except OSError as error:
+        return error.errno == errno.EBUSY
+    return False

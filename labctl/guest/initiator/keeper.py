@@ -1,7 +1,6 @@
 """The keeper of one session: `labctl-iscsi keep SID`, run by labctl-iscsi-session@SID.service.
 
-It logs in, provides the disks, and logs out on SIGTERM. Loop devices and mounts end with it, even if it is
-killed.
+It logs in, provides the disks, and logs out on SIGTERM. If it is killed, clear() removes what is left.
 """
 
 from __future__ import annotations
@@ -15,9 +14,9 @@ import socket
 import time
 from typing import Any
 
-from labctl.guest.initiator import device_nodes, disk_users, inventory, protocol, state, sysfs
+from labctl.guest.initiator import device_nodes, inventory, protocol, state, sysfs
 from labctl.guest.initiator.events import Uevents
-from labctl.guest.initiator.loop_devices import NoLoopDevice
+from labctl.guest.initiator.loop_devices import NoLoopDevice, detach_orphans
 from labctl.guest.initiator.qemu import QemuError, release
 from labctl.guest.initiator.records import Record
 from labctl.guest.initiator.session_disks import SessionDisks
@@ -57,8 +56,7 @@ class Keeper:
         uevents = Uevents()
         try:
             self._begin()
-            with disk_users.MOUNT_TABLE.open("rb") as mount_table:
-                self._serve(uevents, mount_table.fileno())
+            self._serve(uevents)
         except Terminated:
             self._say(f"logging out of {self._target}")
         except (protocol.IscsiError, QemuError, NoLoopDevice) as error:
@@ -122,25 +120,21 @@ class Keeper:
 
     # -- keeping --------------------------------------------------------------------------------
 
-    def _serve(self, uevents: Uevents, mount_table: int) -> None:
-        listener, closings = self._listen(), self._disks.closings
+    def _serve(self, uevents: Uevents) -> None:
+        listener = self._listen()
         read, write = socket.socketpair()
         for end in (read, write):
             end.setblocking(False)
         signal.signal(signal.SIGCHLD, lambda *_: None)
         signal.set_wakeup_fd(write.fileno())
-        fds = [listener.fileno(), read.fileno(), uevents.fileno(), closings.fileno()]
+        fds = [listener.fileno(), read.fileno(), uevents.fileno()]
         while True:
             if self._disks.ended() is not None:
                 self._revive()
-            # A mount or an unmount is an exceptional condition of the table (proc_pid_mounts(5)).
-            ready, _, changed = select.select(fds, [], [mount_table], LOOK if self._disks.pid else RETRY)
-            if changed:
-                self._disks.mounts_changed()
+            ready, _, _ = select.select(fds, [], [], LOOK if self._disks.pid else RETRY)
+            self._reattach()
             if fds[1] in ready:
                 read.recv(4096)
-            if fds[3] in ready:
-                self._disks.closed()
             if fds[2] in ready and self._disks.repartition(uevents.loops()):
                 self._report()
             if fds[0] in ready:
@@ -164,6 +158,14 @@ class Keeper:
         self._state = "LOGGED_IN"
         self._report()
         self._say(f"{self._disks.names()} again")
+
+    def _reattach(self) -> None:
+        """Replace loop devices that were detached from outside, before another disk gets their numbers."""
+        try:
+            if self._disks.reattach():
+                self._report()
+        except NoLoopDevice as error:
+            self._say(f"{error}; retrying")
 
     def _check(self) -> None:
         """Update the session's state, which the kernel's initiator would show in /sys/class/iscsi_session."""
@@ -234,7 +236,7 @@ class Keeper:
 
 
 def clear(sid: int) -> None:
-    """Remove what a killed keeper left behind: device nodes, links, mounts."""
+    """Remove what a killed keeper left behind: device nodes, links, mounts and loop devices."""
     before = state.load("sessions", sid)
     if before:
         device_nodes.clear(before["disks"])
@@ -242,6 +244,7 @@ def clear(sid: int) -> None:
         sysfs.refresh()
     for mount in (state.RUN / "disks" / str(sid)).glob("lun*"):
         release(mount)
+    detach_orphans()
 
 
 def keep(sid: int) -> int:

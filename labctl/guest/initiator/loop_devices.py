@@ -3,28 +3,27 @@
 from __future__ import annotations
 
 import contextlib
-import ctypes
 import errno
 import fcntl
 import os
 import stat
 import struct
-import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import BinaryIO
+
+from labctl.guest.initiator import state
 
 LOOP_MAJOR = 7
 _CONTROL = os.makedev(10, 237)
 _GET_FREE, _CONFIGURE, _CLEAR, _GET_STATUS = 0x4C82, 0x4C0A, 0x4C01, 0x4C05
 _INFO = struct.Struct("=5Q4I64s64s32s2Q")  # struct loop_info64, which begins with its file's device and inode
 DEVICES = Path("/dev")
+_SYSFS = Path("/sys/devices/virtual/block")  # a node's /sys/block hides the loop devices
+_SESSION_FILES = os.fsencode(state.RUN)
 _READ_ONLY, AUTOCLEAR, _PARTSCAN, _DIRECT = 1, 4, 8, 16
 _FLUSH = 0x1261  # BLKFLSBUF
-_WRITE_AND_WAIT = 7  # all three flags of sync_file_range(2)
-_LOOKS, _LOOK_SECONDS = 50, 0.02
 _TRIES = 64  # another node or lab may take the free device first
-_libc = ctypes.CDLL(None)
 
 
 class NoLoopDevice(Exception):
@@ -32,64 +31,58 @@ class NoLoopDevice(Exception):
 
 
 class Loop:
-    """A file as a block device, which exists until the last user has closed it; this object is one.
+    """A session's file as a block device. number: N of loopN. Raises NoLoopDevice.
 
-    number: N of loopN. Raises NoLoopDevice.
+    The device is not kept open, because the kernel writes and drops a disk's cache only at its last close
+    (blkdev_put_whole() in block/bdev.c). So it outlasts a killed session, until detach_orphans().
     """
 
     def __init__(self, file: Path) -> None:
+        self.file = file
         try:
             backing = os.open(file, os.O_RDWR | os.O_DIRECT | os.O_CLOEXEC)
         except OSError as error:  # the process that serves the file has ended
             raise NoLoopDevice(f"cannot open {file}: {error.strerror}") from None
         try:
-            self.number, self.fd = attach(backing, str(file), AUTOCLEAR | _PARTSCAN | _DIRECT)
+            self.number, loop = attach(backing, str(file), _PARTSCAN | _DIRECT)
         finally:
             os.close(backing)
+        self._identity = self._current_identity()
+        os.close(loop)
 
     @property
     def sysfs(self) -> Path:
-        return Path(f"/sys/devices/virtual/block/loop{self.number}")
+        return _SYSFS / f"loop{self.number}"
 
     @property
     def device(self) -> int:
         return os.makedev(LOOP_MAJOR, self.number)
 
+    def is_attached(self) -> bool:
+        """Whether the device still leads to the file. `losetup --detach-all` on the host ends that."""
+        return self._current_identity() == self._identity
+
+    def _current_identity(self) -> list[bytes]:
+        """The file's path, and since Linux 5.15 a number that differs for each use of a device."""
+        identity = []
+        for name in ("loop/backing_file", "diskseq"):
+            with contextlib.suppress(OSError):
+                identity.append((self.sysfs / name).read_bytes())
+        return identity
+
     def flush(self) -> None:
         """Write all dirty data to the target, including that of a mounted file system."""
-        # If the daemon has ended, its users have got errors already. ValueError: closed meanwhile.
-        with contextlib.suppress(OSError, ValueError):
-            fcntl.ioctl(self.fd, _FLUSH)
+        self._ioctl(_FLUSH)
 
-    def release_cache(self) -> None:
-        """Write the device's own dirty blocks and drop its cached ones, as the last close of a disk does.
+    def detach(self) -> None:
+        """Detach the device from the file, at once or when its last user has closed it."""
+        self._ioctl(_CLEAR)
 
-        See blkdev_flush_mapping() in block/bdev.c of Linux. Unlike flush(), this does not sync a file system
-        that has been mounted meanwhile, and unlike fsync(2), it does not flush the target's write cache.
-        The kernel does not drop blocks that it is still reading ahead, so this repeats for up to a second.
-        """
-        whole_device = ctypes.c_int64(0), ctypes.c_int64(0)
-        with contextlib.suppress(OSError):  # closed meanwhile
-            for _ in range(_LOOKS):
-                still = not self._reads_in_flight()
-                _libc.sync_file_range(self.fd, *whole_device, _WRITE_AND_WAIT)
-                os.posix_fadvise(self.fd, 0, 0, os.POSIX_FADV_DONTNEED)
-                if still:
-                    return
-                time.sleep(_LOOK_SECONDS)
-
-    def _reads_in_flight(self) -> bool:
-        """/sys/block/loopN/inflight: reads and writes (Documentation/ABI/stable/sysfs-block of Linux)."""
-        return int((self.sysfs / "inflight").read_text().split()[0]) > 0
-
-    def in_use(self) -> bool:
-        """Whether a mounted file system, LVM or swap holds it."""
-        with device_node(stat.S_IFBLK, self.device) as path:
-            try:
-                os.close(os.open(path, os.O_RDONLY | os.O_EXCL | os.O_CLOEXEC))
-            except OSError as error:
-                return error.errno == errno.EBUSY
-        return False
+    def _ioctl(self, request: int) -> None:
+        # If the daemon has ended, the disk's users have got errors already.
+        with contextlib.suppress(OSError), _open(self.number) as loop:
+            if self.is_attached():  # an open device cannot change its file
+                fcntl.ioctl(loop, request)
 
     def partitions(self) -> dict[int, int]:
         """Number and device number of each partition that the kernel knows."""
@@ -106,13 +99,37 @@ class Loop:
             return [int(word) for word in (self.sysfs / "stat").read_text().split()]
         return [0] * 17
 
-    def close(self) -> None:
-        """Close it. The device disappears when its last user has closed it."""
-        if self.fd >= 0:
-            with contextlib.suppress(OSError):
-                fcntl.ioctl(self.fd, _CLEAR, 0)
-            os.close(self.fd)
-            self.fd = -1
+
+def detach_orphans() -> None:
+    """Detach the loop devices of killed sessions, of any node and lab.
+
+    Their file was a mount of its own, which is gone, so the kernel shows its path as "/".
+    """
+    for backing_file in _SYSFS.glob("loop*/loop/backing_file"):
+        with contextlib.suppress(OSError):  # it may be detached meanwhile
+            if backing_file.read_bytes() != b"/\n":
+                continue
+            with _open(_number_of(backing_file)) as loop:
+                if backing_file.read_bytes() == b"/\n" and _was_of_session(loop):
+                    fcntl.ioctl(loop, _CLEAR)
+
+
+def _was_of_session(loop: BinaryIO) -> bool:
+    """Whether a device has a session's file. Once the FUSE server is gone, only that error is left of it."""
+    try:
+        name: bytes = _INFO.unpack(fcntl.ioctl(loop, _GET_STATUS, bytes(_INFO.size)))[9]
+    except OSError as error:
+        return error.errno == errno.ENOTCONN
+    return name.startswith(_SESSION_FILES)
+
+
+def _number_of(backing_file: Path) -> int:
+    return int(backing_file.parents[1].name[len("loop") :])
+
+
+def _open(number: int) -> BinaryIO:
+    with device_node(stat.S_IFBLK, os.makedev(LOOP_MAJOR, number)) as path:
+        return path.open("rb")
 
 
 def attach(backing: int, name: str, flags: int, directory: Path = DEVICES) -> tuple[int, int]:
@@ -136,9 +153,7 @@ def open_attached(file: Path) -> BinaryIO | None:
         with contextlib.suppress(OSError), contextlib.ExitStack() as stack:  # it may be detached meanwhile
             if Path(backing_file.read_text().strip()).name != file.name:
                 continue
-            number = int(backing_file.parents[1].name[len("loop") :])
-            with device_node(stat.S_IFBLK, os.makedev(LOOP_MAJOR, number)) as path:
-                loop = stack.enter_context(path.open("rb"))
+            loop = stack.enter_context(_open(_number_of(backing_file)))
             info = _INFO.unpack(fcntl.ioctl(loop, _GET_STATUS, bytes(_INFO.size)))
             device, inode, _, offset, size_limit, _, _, _, flags = info[:9]
             is_like_ours = offset == size_limit == 0 and flags & (AUTOCLEAR | _READ_ONLY) == AUTOCLEAR

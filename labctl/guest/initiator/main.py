@@ -72,9 +72,9 @@ def login_all() -> int:
 
 
 def logout_all() -> int:
-    """Do what Debian's umountiscsi.sh and logout-all.sh do."""
+    """Unmount the disks, and log out of each session that is no longer in use."""
     from labctl.guest.command import run
-    from labctl.guest.initiator import login, state
+    from labctl.guest.initiator import disk_users, login, state
 
     sessions = state.listed("sessions")
     disks = {f"/dev/{disk['name']}" for session in sessions for disk in session["disks"]}
@@ -83,7 +83,8 @@ def logout_all() -> int:
         if done.rc:
             complain(f"{place} stays mounted: {done.err.strip()}")
     trying = [outcome["sid"] for outcome in state.listed("outcome") if outcome["state"] == "TRYING"]
-    sids = sorted({*(session["sid"] for session in sessions), *trying})
+    unused = [session["sid"] for session in sessions if not disk_users.blocking_logout(session)]
+    sids = sorted({*unused, *trying})
     return 1 if sids and login.end(sids) else 0
 
 

@@ -3,18 +3,17 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Collection
+import threading
 from pathlib import Path
 from typing import Any
 
 from labctl.guest.initiator import disk_users, inventory, state
 from labctl.guest.initiator.device_nodes import SharedDisk
-from labctl.guest.initiator.events import Closings, Flusher
 from labctl.guest.initiator.loop_devices import Loop
 from labctl.guest.initiator.qemu import QemuError, StorageDaemon
 from labctl.guest.initiator.records import Record, portal_text
 
-FLUSH_WITHIN = 10.0  # s that a logout waits for dirty data to be written
+STALLED_AFTER = 10.0  # s without a completed write, after which a logout gives up on the dirty data
 
 
 class SessionDisks:
@@ -26,10 +25,8 @@ class SessionDisks:
         self._chap: tuple[str, str] | None = None
         if record["node.session.auth.authmethod"] == "CHAP":
             self._chap = (record["node.session.auth.username"], record["node.session.auth.password"])
-        self._flusher = Flusher()
         self._daemon: StorageDaemon | None = None
         self._disks: dict[int, SharedDisk] = {}
-        self.closings = Closings()
 
     @property
     def chap(self) -> tuple[str, str] | None:
@@ -79,7 +76,6 @@ class SessionDisks:
             disk = self._disks[lun.number] = SharedDisk(lun, name, self._target, self._portal, loop)
         disk.loop = loop
         disk.make()
-        self.closings.watch(disk.path)
 
     def rescan(self, luns: list[inventory.DiscoveredLun]) -> list[str]:
         """Add new LUNs, remove missing and changed ones; a sentence for each that is in use and stays."""
@@ -90,7 +86,7 @@ class SessionDisks:
         for number, disk in list(self._disks.items()):
             if now.get(number) == disk.lun:
                 continue
-            if disk.loop.in_use():
+            if disk_users.is_held(disk.path):
                 what = "has changed" if number in now else "is gone"
                 words.append(f"LUN {number} ({disk.name}) {what} but is in use; it stays as it is")
             else:
@@ -102,27 +98,14 @@ class SessionDisks:
 
     # -- attached -----------------------------------------------------------------------------
 
-    def closed(self) -> None:
-        """React to programs that have closed a disk."""
-        closed, written = self.closings.names()
-        self._release_caches([disk for disk in self._disks.values() if disk.name in closed], written)
-
-    def mounts_changed(self) -> None:
-        """React to a change of the mount table, because an unmount closes a disk too."""
-        self._release_caches(self._disks.values(), written=())
-
-    def _release_caches(self, disks: Collection[SharedDisk], written: Collection[str]) -> None:
-        """Do what the kernel does at a disk's last close, which never occurs while the session has it open.
-
-        written: the disks that a writer has closed. Its data is written even if another program has the disk
-        open, because that one may have opened it only after the close.
-        """
-        mounted = disk_users.mounted_devices()
-        unmounted = [disk for disk in disks if disk.loop.device not in mounted]
-        open_files = disk_users.open_files() if unmounted else set()
-        for disk in unmounted:
-            if disk.name in written or str(disk.path) not in open_files:
-                self._flusher.submit(disk.loop.release_cache)
+    def reattach(self) -> bool:
+        """Give a new loop device to each disk that has lost its own; whether there was one."""
+        lost = [disk for disk in self._disks.values() if self._daemon and not disk.loop.is_attached()]
+        for disk in lost:
+            disk.disable()
+            disk.loop = Loop(disk.loop.file)
+            disk.make()
+        return bool(lost)
 
     def repartition(self, loops: set[int]) -> bool:
         """Update partitions after events of these loop devices; whether that changed a disk."""
@@ -143,13 +126,13 @@ class SessionDisks:
     def detach(self) -> None:
         """End the daemon; the device nodes stay, without a device, until attach().
 
-        Device nodes first: another process can get the loop device as soon as it is closed. Whatever still
+        Device nodes first: another process can get the loop device as soon as it is free. Whatever still
         has an old loop device open (a mount) gets errors from it, as after a lost session.
         """
         for disk in self._disks.values():
             disk.disable()
         for disk in self._disks.values():
-            disk.loop.close()
+            disk.loop.detach()
         if self._daemon is not None:
             self._daemon.end()
         self._daemon = None
@@ -158,23 +141,21 @@ class SessionDisks:
         disk = self._disks.pop(number)
         disk.unmake()
         disk.loop.flush()
-        disk.loop.close()
+        disk.loop.detach()
         daemon.remove(number)
 
     def end(self) -> bool:
         """Log out: remove the device nodes, so that nothing opens the disks again, write dirty data, and end.
 
-        False if the target did not accept all data in time; the rest is lost.
+        False if the target has stopped accepting the data; the rest is lost.
         """
         for disk in self._disks.values():
             disk.unmake()
-            if self._daemon:
-                self._flusher.submit(disk.loop.flush)
-        complete = self._flusher.finish(FLUSH_WITHIN)
+        complete = self._daemon is None or self._flush()
         if not complete and self._daemon:
             self._daemon.process.kill()  # pending requests fail
         for disk in self._disks.values():
-            disk.loop.close()
+            disk.loop.detach()
         self._disks = {}
         if self._daemon is not None:
             self._daemon.end()
@@ -182,3 +163,19 @@ class SessionDisks:
         with contextlib.suppress(OSError):
             self._folder.rmdir()
         return complete
+
+    def _flush(self) -> bool:
+        """Write the dirty data, for as long as the target accepts some; whether all of it was written."""
+        loops = [disk.loop for disk in self._disks.values()]
+
+        def flush() -> None:
+            for loop in loops:
+                loop.flush()
+
+        thread = threading.Thread(target=flush, daemon=True)  # it blocks while the target is unreachable
+        thread.start()
+        while True:
+            written = self.counters()["written"]
+            thread.join(STALLED_AFTER)
+            if not thread.is_alive() or self.counters()["written"] == written:
+                return not thread.is_alive()

@@ -24,6 +24,7 @@ ERRORS = {
     19: "encountered non-retryable iSCSI login failure",
     21: "no objects found",
     24: "iSCSI login failed due to authorization failure",
+    28: "device or resource in use",
 }
 
 

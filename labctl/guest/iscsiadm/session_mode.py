@@ -8,14 +8,14 @@ import time
 from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
-from labctl.guest.initiator import database, login, records, state
+from labctl.guest.initiator import database, disk_users, login, records, state
 from labctl.guest.initiator.records import Record
 from labctl.guest.iscsiadm import printing
 from labctl.guest.iscsiadm.options import INVALID, IscsiadmError, IscsiadmOptions
 from labctl.guest.iscsiadm.printing import error
 from labctl.guest.output import say
 
-SESSION_EXISTS, NO_OBJECTS, INTERNAL, LOGOUT_FAILED = 15, 21, 9, 10
+SESSION_EXISTS, NO_OBJECTS, INTERNAL, LOGOUT_FAILED, BUSY = 15, 21, 9, 10, 28
 _KEEPER_WITHIN = 60.0  # s; a rescan logs in to the target for each new disk
 
 
@@ -100,20 +100,25 @@ def _not_in(record: Record, outcome: login.LoginOutcome) -> None:
 
 
 def log_out(found: Sequence[state.Document]) -> int:
-    """Log out of sessions, even if they are in use, as open-iscsi does."""
+    """Log out of the sessions that are not in use; the exit code of the first failure."""
     if not found:
         raise IscsiadmError("No matching sessions found", code=NO_OBJECTS)
+    failures: dict[int, tuple[int, str]] = {}  # the exit code and the reason, by session
     for session in found:
         say(f"Logging out of session {printing.target_label(session)}")
-    failed = login.end([int(session["sid"]) for session in found])
+        if disks := disk_users.blocking_logout(session):
+            failures[session["sid"]] = BUSY, f"{disks[0]} is in use; unmount it first"
+    if unused := [session["sid"] for session in found if session["sid"] not in failures]:
+        failures.update((sid, (LOGOUT_FAILED, reason)) for sid, reason in login.end(unused).items())
     for session in found:
-        if session["sid"] in failed:
-            error(failed[int(session["sid"])])
+        if session["sid"] in failures:
+            code, reason = failures[session["sid"]]
+            error(reason)  # not among open-iscsi's messages
             error(f"Could not logout of {printing.target_label(session)}.")
-            printing.reported(LOGOUT_FAILED)
+            printing.reported(code)
         else:
             say(f"Logout of {printing.target_label(session)} successful.")
-    return LOGOUT_FAILED if failed else 0
+    return next((code for code, _ in failures.values()), 0)
 
 
 def login_all(options: IscsiadmOptions) -> int:

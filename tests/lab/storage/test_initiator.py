@@ -6,9 +6,11 @@ node1 is the target, as in the course; node2 and node3 log in to it.
 from __future__ import annotations
 
 import errno
+import fcntl
 import json
 import os
 import re
+import stat
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -18,6 +20,7 @@ import pytest
 from labctl.base.errors import LabError
 from labctl.base.run import RunResult, run
 from labctl.base.wait import wait_until
+from labctl.guest.initiator import loop_devices
 from tests.rig.driver import TIMEOUT, Driver
 
 pytestmark = pytest.mark.minutes(3)
@@ -25,6 +28,7 @@ pytestmark = pytest.mark.minutes(3)
 BLOCKS = "iqn.2023-02.com.example:blocks"
 TPG = f"iscsi/{BLOCKS}/tpg1"
 ADDRESS = "192.168.100.110"
+LOOP_CLR_FD = 0x4C01
 NODES = ("node2", "node3")
 RECORD = f"-m node -T {BLOCKS} -p {ADDRESS}"
 # Numbered records, each acknowledged by a line once the write has returned. After an error it reopens.
@@ -246,6 +250,43 @@ def test_what_one_node_wrote_another_reads(logged_in: Driver) -> None:
     for text in ("first", "second"):  # the second time, node3 has read the place before
         on(logged_in, "node2", f"echo {text} | dd of=/dev/sdc conv=fsync 2>/dev/null")
         assert on(logged_in, "node3", "head -n 1 /dev/sdc") == text
+
+
+def test_closing_a_disk_waits_until_the_target_has_its_writes(logged_in: Driver) -> None:
+    [session] = sessions(logged_in, "node2")
+    write = "yes closed | dd of=/dev/sdc bs=1M count=64 iflag=fullblock"
+    on(logged_in, "node2", f"{write}; kill -9 {session['daemon']}")
+    assert on(logged_in, "node3", "head -c 64M /dev/sdc | grep -cx closed") == str(2**26 // len("closed\n"))
+    wait_for(logged_in, "head -c 1 /dev/sdc >/dev/null")
+
+
+def test_a_logout_is_refused_while_a_disk_is_mounted(logged_in: Driver) -> None:
+    on(logged_in, "node2", "mkfs.ext4 -qF /dev/sdc 8M && mount /dev/sdc /mnt")
+    try:
+        assert "/dev/sdc" in iscsiadm(logged_in, "node2", f"{RECORD} --logout", rc=28).stderr
+        on(logged_in, "node2", "cd /mnt && labctl-iscsi logout-all && echo kept >file && sync file")
+    finally:
+        on(logged_in, "node2", "umount /mnt")
+    assert on(logged_in, "node3", "mount /dev/sdc /mnt && cat /mnt/file && umount /mnt") == "kept"
+
+
+def test_a_logout_that_is_not_safe_writes_the_dirty_data_first(logged_in: Driver) -> None:
+    on(logged_in, "node2", "echo 'iscsid.safe_logout = No' >>/etc/iscsi/iscsid.conf")
+    on(logged_in, "node2", "mkfs.ext4 -qF /dev/sdc 8M && mount /dev/sdc /mnt && echo kept >/mnt/file")
+    try:
+        iscsiadm(logged_in, "node2", f"{RECORD} --logout")
+    finally:
+        on(logged_in, "node2", "umount /mnt; sed -i '$d' /etc/iscsi/iscsid.conf")
+    assert on(logged_in, "node3", "mount /dev/sdc /mnt && cat /mnt/file && umount /mnt") == "kept"
+
+
+def test_a_disk_whose_loop_device_was_detached_gets_another(logged_in: Driver) -> None:
+    on(logged_in, "node2", "echo again >/dev/sdc")
+    [session] = sessions(logged_in, "node2")
+    number = os.makedev(loop_devices.LOOP_MAJOR, int(session["disks"][1]["loop"].removeprefix("loop")))
+    with loop_devices.device_node(stat.S_IFBLK, number) as path, path.open("rb") as device:
+        fcntl.ioctl(device, LOOP_CLR_FD)
+    wait_for(logged_in, '[ "$(head -n 1 /dev/sdc)" = again ]')
 
 
 @pytest.mark.parametrize("disk", ["sdb", "sdc"])

@@ -12,7 +12,6 @@ import pytest
 
 from labctl.guest.initiator import (
     device_nodes,
-    events,
     inventory,
     loop_devices,
     protocol,
@@ -145,25 +144,6 @@ def test_loop_config_is_the_kernel_s_structure() -> None:
 )
 def test_no_loop_device_is_told_in_a_sentence(number: int, words: str) -> None:
     assert words in loop_devices._reason(OSError(number, os.strerror(number)))
-
-
-def test_a_disk_that_was_let_go_meanwhile_does_not_end_the_flushing(monkeypatch: pytest.MonkeyPatch) -> None:
-    """One thread flushes all disks of a session, as long as that lasts."""
-    turns: list[loop_devices.Loop] = []
-
-    def looked_at(loop: loop_devices.Loop) -> bool:
-        turns.append(loop)
-        return False
-
-    monkeypatch.setattr(loop_devices.Loop, "_reads_in_flight", looked_at)
-    gone, there = (loop_devices.Loop.__new__(loop_devices.Loop) for _ in range(2))
-    gone.fd = there.fd = -1  # as close() leaves it
-    flusher = events.Flusher()
-    for loop in (gone, there):
-        flusher.submit(loop.flush)
-        flusher.submit(loop.release_cache)
-    assert flusher.finish(5)
-    assert turns == [gone, there]
 
 
 def test_a_free_loop_device_that_is_removed_before_it_is_opened_is_skipped(tmp_path, monkeypatch):

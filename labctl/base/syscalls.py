@@ -64,6 +64,11 @@ def punch_hole(file: int, offset: int, length: int) -> None:
     _check(_libc.fallocate(file, mode, ctypes.c_int64(offset), ctypes.c_int64(length)), "fallocate")
 
 
+def syncfs(file: int) -> None:
+    """Write the cached data of an open file's file system (syncfs(2)). Raises OSError."""
+    _check(_libc.syncfs(file), "syncfs")
+
+
 def unshare(flags: int) -> None:
     """unshare(2). Raises OSError."""
     _check(_libc.unshare(flags), "unshare")

@@ -31,10 +31,12 @@ from labctl.bubble.listeners import listen
 from labctl.bubble.network import enable_nat, enter_network_namespace, isolate_internal_networks, make_bridge
 from labctl.bubble.root import BubbleRoot
 from labctl.bubble.settings import BubbleForward, BubbleSettings
+from labctl.bubble.sync_server import SyncServer
 from labctl.host import filesystems, own_root
 from labctl.host.cgroups import REMOUNTED
 from labctl.host.peers import CONNECTIONS
 from labctl.nodes.engine import node_disk
+from labctl.nodes.engine.sync_filter import start_filtered
 
 log = logging.getLogger("labctl.bubble")
 
@@ -78,6 +80,7 @@ def main() -> int:
         # the host.
         syscalls.drop_capabilities()
         root.serve()
+        SyncServer(node_disk.INSIDE).start()
     except Exception as error:  # noqa: BLE001 (labctl on the host reports the error)
         log.error("bubble: %s", error)
         if isinstance(error, LabError) and error.fix:
@@ -203,7 +206,9 @@ class Services:
             env=self._environment,
             pass_fds=self._descriptors.get(name, ()),
         )
-        process = apparmor.start_in(self._policy_namespaces.get(name, ""), start)
+        start = partial(apparmor.start_in, self._policy_namespaces.get(name, ""), start)
+        # The containers inherit the filter for sync(2) from podman.
+        process = start_filtered(node_disk.INSIDE, start) if name == "podman" else start()
         # PID 1 reaps everything itself; Popen must not wait for this child a second time.
         process.returncode = 0
         self._service_by_pid[process.pid] = name

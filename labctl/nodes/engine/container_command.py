@@ -24,6 +24,7 @@ from labctl.base.deadline import Deadline
 from labctl.base.errors import ActionFailed
 from labctl.base.piped import OnData, Pipes, write_all
 from labctl.nodes.engine.runtime_container import RuntimeContainer, not_started
+from labctl.nodes.engine.sync_filter import start_filtered
 
 NOT_STARTED = 125  # the exit code of podman-exec(1) for its own errors
 HOME = "/root"
@@ -73,7 +74,8 @@ class ContainerCommand:
             self._runtime_output = files.enter_context(_memory_file(b""))
             output = self._runtime_output.fileno()
             descriptors = [description.fileno(), output, output, *streams]
-            self._pid = run.start_isolated([*enter, *runtime, container.id], descriptors)
+            start = partial(run.start_isolated, [*enter, *runtime, container.id], descriptors)
+            self._pid = start_filtered(root, start)
             self.exited = syscalls.pidfd_open(self._pid)  # readable once the command has exited
             files.callback(os.close, self.exited)
             self._files = files.pop_all()

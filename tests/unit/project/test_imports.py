@@ -85,7 +85,7 @@ EXEC = PARSER | {
     "host", "host.boot", "host.cgroups", "host.namespaces", "host.processes", "host.udev", "host.wsl", "lab",
     "lab.record", "lab.transport", "nodes", "nodes.storage", "nodes.storage.base",
     "base.piped", "base.syscalls", "host.limits", "nodes.engine", "nodes.engine.container_command",
-    "nodes.engine.runtime_container", "base.ssh_config",
+    "nodes.engine.runtime_container", "base.ssh_config", "base.seccomp", "nodes.engine.sync_filter",
 }  # fmt: skip
 
 

@@ -37,6 +37,8 @@ TIMES = (
     dt.datetime(2026, 3, 2, 9, tzinfo=dt.UTC) + dt.timedelta(minutes=count) for count in itertools.count()
 )
 record.now = map(dt.datetime.isoformat, TIMES).__next__
+if attempts := find("course.records.attempts"):  # from 0.8.0 on, a record is a list of attempts
+    attempts.now = find("course.records.lab_clock").now = record.now
 socket.gethostname = lambda: "pc1"
 
 lab = "kim"
@@ -64,16 +66,38 @@ def change(how, **fields):
     progress.change(paths, changed)
 
 
+def change_attempt(how):
+    progress.change(paths, lambda known: known.with_current(how))
+
+
 def start(exercise):
     owner = {"owner": lab, "assigned": True} if students else {}
-    change(find(RECORD, "changes_at_start", "started", "begun"), active=exercise, **owner)
+    if attempts:
+        progress.change(paths, lambda known: known.with_new_attempt(exercise).model_copy(update=owner))
+    else:
+        change(find(RECORD, "changes_at_start", "started", "begun"), active=exercise, **owner)
 
 
-def use(**help_used):
-    change(lambda old: find(RECORD, "changes_after_help", "helped")(old, **help_used))
+def finish():
+    if attempts:
+        change_attempt(lambda attempt: attempt.changed(ended=record.now(), finished=True))
+    else:
+        change(lambda _: {"finished": record.now()})
+
+
+def use(**used):
+    if attempts:
+        counts = attempts.HelpUsed(hints=used.get("hints", 0), solutions=int("solved" in used))
+        change_attempt(lambda attempt: attempt.with_help(counts))
+    else:
+        change(lambda old: find(RECORD, "changes_after_help", "helped")(old, **used))
 
 
 def grade(right, wrong):
+    if attempts:
+        change_attempt(lambda attempt: attempt.graded(right=right, wrong=wrong, done=not wrong))
+        change_attempt(lambda attempt: attempt.with_results({"hosts": 2} if wrong else {}, ()))
+        return
     change(
         lambda old: find(RECORD, "changes_after_grading", "graded")(
             old, right=right, wrong=wrong, done=not wrong
@@ -103,7 +127,7 @@ def take_exam():
 
 start("day1/ssh")  # passed at once, and finished
 grade(4, 0)
-change(lambda _: {"finished": record.now()})
+finish()
 start("day1/time")  # passed with the solution, then without, then repeated with the solution
 use(hints=2)
 use(solved=True)
@@ -132,13 +156,13 @@ use(hints=1)
 grade(1, 2)
 
 known = progress.load(paths)
-answers = {
-    "lab": lab,
-    "records": {name: entry.model_dump(mode="json") for name, entry in known.exercises.items()},
-}
+summaries = record.summaries(known.attempts) if attempts else known.exercises
+answers = {"lab": lab, "records": {name: entry.model_dump(mode="json") for name, entry in summaries.items()}}
 if gradebook and students:
     exams = getattr(students.load(lab), "exams", ())
-    answers["export"] = gradebook.export((), known, student="kim", **({"exams": exams} if exams else {}))
+    answers["export"] = gradebook.export(
+        (), known.attempts if attempts else known, student="kim", **({"exams": exams} if exams else {})
+    )
 elif gradebook:
     answers["export"] = gradebook.export(SimpleNamespace(exercises=()), known, student="kim")
 if store_class:

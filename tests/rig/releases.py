@@ -27,6 +27,11 @@ class Release:
     copies_daemon_code: bool = True
     copies_server_code: bool = True
 
+    @property
+    def records_attempts(self):
+        """Earlier releases record only a summary of each exercise."""
+        return tuple(map(int, self.version.split("."))) >= (0, 8)
+
 
 _IN_CLONE = {"copies_daemon_code": False, "copies_server_code": False}
 RELEASES = (
@@ -41,6 +46,7 @@ RELEASES = (
     Release("87223c0", "0.6.1"),
     Release("2cbd3e2", "0.7.0"),
     Release("91f196f", "0.7.1"),
+    Release("9b05617", "0.8.0"),
 )
 PREVIOUS = RELEASES[-1]
 # A patch release stores nothing new, so the long tests of upgrades begin with this one.

@@ -42,7 +42,7 @@ def old(request, tmp_path, monkeypatch, no_processes):
     for name, document in answers["files"].items():
         (state_root() / name).parent.mkdir(parents=True, exist_ok=True)
         (state_root() / name).write_text(json.dumps(document))
-    return answers
+    return answers | {"release": request.param}
 
 
 def assert_contains(new, old):
@@ -71,7 +71,10 @@ def test_a_record_is_the_same_before_and_after_it_is_rewritten(old):
     listed = [
         (entry.result, entry.hints, entry.seconds) for entry in lab.course().attempts(REPEATED).attempts
     ]
-    assert listed == [("passed", 1, None), ("unfinished", 0, None)]
+    if old["release"].records_attempts:
+        assert listed == [("passed", 2, 0.0), ("passed", 1, 0.0), ("unfinished", 0, 0.0)]
+    else:
+        assert listed == [("passed", 1, None), ("unfinished", 0, None)]
 
 
 @releases(RELEASES)
@@ -118,7 +121,7 @@ def test_a_class_has_the_same_grades_and_table(old):
     ]
 
 
-@releases(WITH_CLASSES)
+@releases([release for release in WITH_CLASSES if not release.records_attempts])
 def test_an_instance_that_keeps_its_labctl_can_send_its_record_again_and_again(old, tmp_path):
     gateway, name = Context(state_dir=tmp_path / "gateway"), old["lab"]
     sent = student.path_of(name).read_bytes()

@@ -10,6 +10,7 @@
     ci/bench.py audit [--commit COMMIT] [--rounds N] [--parts PART,…] [--json FILE]
     ci/bench.py start [--rounds N] [--json FILE]
     ci/bench.py snapshot [--rounds N] [--nodes N] [--json FILE]
+    ci/bench.py restore --commit COMMIT [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py pause [--rounds N] [--json FILE]
     ci/bench.py course [--rounds N] [--json FILE]
     ci/bench.py class [--rounds N] [--json FILE]
@@ -30,6 +31,7 @@ commands  the CPU time of each command by CLI, API and page, also with 40 resour
 audit     the audit
 start     labctl's own start: `--version`, `ls` and its imports
 snapshot  `snapshot create` and `restore` with 100 MB changed
+restore   `snapshot restore` against that commit, also with 2 GiB in the nodes; needs 16 GB of disk space
 pause     a snapshot's pause with up to 2 GiB at rest
 course    the start and `check --quick` of each container exercise
 class     `class status` and the teacher's page for 30 students with 1 and 200 attempts each; needs no lab
@@ -75,6 +77,7 @@ from ci.benchmarks import (
     bench_plain,
     bench_proofs,
     bench_report,
+    bench_restore,
     bench_scale,
     bench_snapshot,
     bench_subject,
@@ -99,6 +102,7 @@ BENCHES = (
     "audit",
     "start",
     "snapshot",
+    "restore",
     "pause",
     "course",
     "class",
@@ -135,6 +139,7 @@ def main() -> int:
             "audit": _bench_audit,
             "start": _bench_start,
             "snapshot": _bench_snapshot,
+            "restore": _bench_restore,
             "pause": _bench_pause,
             "course": _bench_course,
             "class": _bench_class,
@@ -181,8 +186,8 @@ def _arguments() -> argparse.Namespace:
         parser.error("compare needs --commit, and --idle above 0")
     if arguments.what == "first" and (not arguments.commit or arguments.family == "auto"):
         parser.error("first needs --commit and --family")
-    if arguments.what == "gfs2" and not arguments.commit:
-        parser.error("gfs2 needs --commit")
+    if arguments.what in ("gfs2", "restore") and not arguments.commit:
+        parser.error(f"{arguments.what} needs --commit")
     known = PARTS.get(arguments.what, ())
     arguments.parts = arguments.parts.split(",") if arguments.parts else known
     if unknown := set(arguments.parts) - set(known):
@@ -438,6 +443,28 @@ def _bench_drill(arguments: argparse.Namespace) -> dict[str, Any]:
     figures = bench_drill.measure(arguments.rounds)
     print(bench_drill.tables(figures))
     return {"host": _host(), "figures": figures}
+
+
+def _bench_restore(arguments: argparse.Namespace) -> dict[str, Any]:
+    this = bench_subject.Subject(lab=bench_restore.LAB)
+    family = _prepared(this, arguments.family)
+    loads: list[float] = []
+    rounds: list[bench_restore.Round] = []
+    host = {**_host(), "family": family, "nodes": arguments.nodes, "loads": loads}
+    document = {"host": host, "other": arguments.commit, "rounds": rounds}
+    with bench_subject.checked_out(arguments.commit) as checkout, this.own_lab():
+        other = bench_subject.Subject(checkout.source, lab=this.lab)  # in this checkout's state directory
+        other.install()
+        bench_restore.prepare(other, arguments.nodes, family)
+        sides = [("other", other), ("this", this)]
+        for number in range(arguments.rounds):
+            loads.append(bench_table.busy())
+            order = sides if number % 2 == 0 else sides[::-1]
+            rounds.append({side: bench_restore.measure(subject) for side, subject in order})
+            _save(arguments, document)
+    print(bench_table.caption(host, len(rounds)), end="\n\n")
+    print(bench_restore.table(rounds, arguments.commit))
+    return document
 
 
 def _bench_pause(arguments: argparse.Namespace) -> dict[str, Any]:

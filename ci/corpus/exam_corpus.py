@@ -161,7 +161,7 @@ def run(options: argparse.Namespace, exam: Exam, cases: list[ExamCase], lab: Lab
             if temporary.provide({"family": options.family}, until="nodes"):
                 progress.update(lab.paths, owner=STUDENT)
             if solved == case.paper:
-                lab.restore_snapshot(f"solved-{solved}")
+                lab.restore_snapshot(f"solved-{solved}", save=False)
                 reopen(lab, case.paper)
             else:
                 lab.exam().assign(exam, seed=case.paper, minutes=None, again=True)

@@ -24,7 +24,7 @@ def run(lab: Lab, step: Step) -> None:
 
 def record(lab: Lab, name: str) -> None:
     state = STATES[name]
-    lab.restore_snapshot(SOUND)
+    lab.restore_snapshot(SOUND, save=False)
     lab.wait_for_resource("app")
     for step in state.steps:
         run(lab, step)

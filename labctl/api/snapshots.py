@@ -12,7 +12,7 @@ from labctl.api.common.handle import LabHandle, operation
 from labctl.api.common.result import Message, Result, Stage, internal, optional, stages
 from labctl.base.errors import LabError
 from labctl.base.text import recognised
-from labctl.lab import record
+from labctl.lab import lock, record
 from labctl.lab.progress import UpProgress
 from labctl.lab.snapshots import snapshot
 from labctl.lab.snapshots.copying import format_size
@@ -88,7 +88,7 @@ class SnapshotRestored(Result):
     seconds: float
     stages: list[Stage]
     quorate: bool
-    saved: str | None = optional(description="The snapshot with the unfinished work that was replaced.")
+    saved: str | None = optional(description="The snapshot with the state that was replaced.")
 
 
 class SnapshotsDeleted(Result):
@@ -130,13 +130,23 @@ def list_snapshots(lab: LabHandle) -> SnapshotList:
 
 
 @operation
+def users_snapshots(lab: LabHandle) -> list[str]:
+    """Return the names of the snapshots that a user has created; none if the lab does not exist."""
+    return snapshot.made_by_user(lab.paths)
+
+
+@operation
 def restore(lab: LabHandle, name: str, *, save: bool = True, lock_timeout: float = 0) -> SnapshotRestored:
     """Replace the lab's state with a snapshot, and start it. Raises UsageError, BadFile, Busy, HostLacks.
 
-    An unfinished exercise or exam is saved first, and a snapshot of such work reopens its exercise.
+    The replaced state becomes the snapshot `.saved`. A snapshot of an unfinished exercise reopens it.
+    The details of Cancelled say what state the lab is in.
     save: False saves nothing, and deletes the current state first if the disk cannot hold both.
     """
-    from labctl.lab.snapshots.restore import restore as restore_lab  # slow to import
+    # These are slow to import.
+    from labctl.api.restore_report import RestoreReport
+    from labctl.lab.snapshots import undo
+    from labctl.lab.snapshots.restore import restore as restore_lab
 
     if in_exam(lab):
         # During an exam, only a snapshot that was created since the exam's start may be restored.
@@ -145,21 +155,26 @@ def restore(lab: LabHandle, name: str, *, save: bool = True, lock_timeout: float
         require_own_work(lab, created_at)
     progress = UpProgress(lab.context.say, lab.context.stage)
     paths = lab.require_exists()
-    saved: str | None = None  # the name of the snapshot in which unfinished work is saved
-    if paths.course.exists() or in_exam(lab):
-        from labctl.api.course import saving  # loads the course
+    keeps = save is not False  # the API also accepts None for the default
+    command = f"labctl snapshot restore {name} --lab {lab.name}"
+    with lock.held(lab.name, command, lock_timeout=lock_timeout, on_wait=lab.context.say, reentrant=True):
+        undo.recover(paths, lab.context.note)
+        with RestoreReport(lab, name) as report:
+            if paths.course.exists() or in_exam(lab):
+                from labctl.api.course import saving  # loads the course
 
-        with saving.locked(lab, f"labctl snapshot restore {name} --lab {lab.name}", lock_timeout):
-            restored, saved = saving.restore_in_course(lab, name, progress, save=save, discard_first=not save)
-    else:
-        restored = restore_lab(paths, name, progress, discard_first=not save, lock_timeout=lock_timeout)
+                restored, _ = saving.restore_in_course(
+                    lab, name, progress, save=keeps, discard_first=not keeps, saves_any_state=keeps
+                )
+            else:
+                restored = restore_lab(paths, name, progress, save=keeps, discard_first=not keeps)
     return SnapshotRestored(
         lab=lab.name,
         snapshot=name,
         seconds=round(restored.seconds, 3),
         stages=stages(restored.stages),
         quorate=restored.quorate,
-        saved=saved,
+        saved=report.saved,
     )
 
 

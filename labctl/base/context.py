@@ -17,7 +17,7 @@ from pathlib import Path
 from labctl.base import events
 from labctl.base.errors import Cancelled
 from labctl.base.language import Code, load
-from labctl.base.text import Measured, Text, translate
+from labctl.base.text import Joined, Measured, Text, translate
 
 
 class Interrupted(KeyboardInterrupt):
@@ -123,10 +123,12 @@ class Context:
         token = ACTIVE.set(self)
         try:
             yield
-        except Interrupted:
+        except Interrupted as interruption:
             if not outermost:
                 raise
-            raise Cancelled(Text("The operation was cancelled.")) from None
+            # An operation can say with add_note() what state it has left.
+            details = Joined("\n", getattr(interruption, "__notes__", ()))
+            raise Cancelled(Text("The operation was cancelled."), details=details) from None
         finally:
             ACTIVE.reset(token)
 

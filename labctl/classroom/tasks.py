@@ -159,7 +159,7 @@ class Reset(ReplacingTask):
         elif in_exam(lab):
             lab.exam().start(reset=True, save=not self.discard, lock_timeout=LOCK_SECONDS)
         elif not active_exercise:
-            lab.restore_snapshot(INITIAL_SNAPSHOT, save=not self.discard, lock_timeout=LOCK_SECONDS)
+            lab.restore_snapshot(INITIAL_SNAPSHOT, save=False, lock_timeout=LOCK_SECONDS)
         if active_exercise:  # also in a lab that was just created again
             lab.course(spec.courses).start(
                 active_exercise, reset=True, save=not self.discard, lock_timeout=LOCK_SECONDS

@@ -85,10 +85,11 @@ def _bug(error: Exception) -> int:
 
 def how_to_go_on(arguments: list[str]) -> str:
     """The message of an interrupted command."""
-    command = next((word for word in arguments if not word.startswith("-")), "")
+    command, verb, *_ = [*(word for word in arguments if not word.startswith("-")), "", ""]
+    has_reported_state = (command, verb) == ("snapshot", "restore")
     return (
         Text("Interrupted. Run `labctl up` to continue, or `labctl down` to remove the lab.")
-        if command in RESUMABLE
+        if command in RESUMABLE and not has_reported_state
         else Text("Interrupted.")
     )
 

@@ -29,7 +29,7 @@ from labctl.base.errors import FAILED, OK, USAGE, LabError, NotPermitted, UsageE
 from labctl.base.text import Text
 from labctl.cli.app import app
 from labctl.cli.output import console
-from labctl.cli.output.work_questions import unfinished_in
+from labctl.cli.output.work_questions import work_in
 from labctl.cli.parsing.language import select_language
 from labctl.cli.parsing.usage import explained
 
@@ -194,7 +194,7 @@ def execute(arguments: list[str], labs: Collection[str], *, in_class: bool) -> i
 
 def _agrees_to_removal(lab: str) -> bool:
     """The page asks before everything that discards work. It runs no scripts, so it waits for the answer."""
-    for sentence in unfinished_in([lab]):
+    for sentence in work_in([lab]):
         console.warning(sentence)
     return console.confirm(Text("Remove the lab with its disks and snapshots?"), default=False)
 

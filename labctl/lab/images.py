@@ -35,7 +35,8 @@ def image_users() -> dict[str, set[str]]:
     users = {}
     for lab in _directories(labs_root()):
         users[lab.name] = _referenced_ids(lab)
-        for pending in (".restore/tree", ".undo/tree", ".undo/returning"):  # of an interrupted restore
+        # An interrupted restore leaves these.
+        for pending in (".restore/tree", ".restore/replaced/tree", ".undo/tree", ".undo/returning"):
             users[lab.name] |= _referenced_ids(lab / pending)
         for snapshot in _directories(lab / "snapshots"):
             ids = _referenced_ids(snapshot) | _referenced_ids(snapshot / "tree")

@@ -127,7 +127,7 @@ class LabProvider(abc.ABC):
             self._unchanged_since = None
             if not self._reset(name):
                 self._baseline = self._readied_by = None
-                self.lab.restore_snapshot(name, lock_timeout=LOCK_SECONDS)
+                self.lab.restore_snapshot(name, save=False, lock_timeout=LOCK_SECONDS)
             self._unchanged_since = name
 
     def _prepare_reset(self, snapshot: str, test: str) -> None:

@@ -39,6 +39,11 @@ OF_COURSE = {"fresh", "before-course"}
 RESCUE, KEPT_RESCUES = "before-up-", 3
 
 
+def is_modelled(name):
+    """Which of its saves a restore deletes depends on the time between restores, which the model lacks."""
+    return name not in OF_COURSE and not name.startswith("before-restore-")
+
+
 def rescue_number(name):
     return int(name.removeprefix(RESCUE)) if name.startswith(RESCUE) else 0
 
@@ -217,7 +222,7 @@ class Life:
             recorded = students.record(self.host.context, self.lab.name).exercises
         seen = {
             "running": self.lab.running,
-            "snapshots": sorted(self.created.keys() - self.ignored - OF_COURSE),
+            "snapshots": sorted(filter(is_modelled, self.created.keys() - self.ignored)),
             "open": record.active,
             "passed": {name for name in EXERCISES if record.of(name).passed},
             "teacher's passes": {name for name, entry in recorded.items() if entry.passed},

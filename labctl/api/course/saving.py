@@ -24,7 +24,7 @@ from labctl.course.records import lab_clock, progress
 from labctl.lab import lock, power_off
 from labctl.lab.power_cycle import POWER_OFF_FILE
 from labctl.lab.progress import UpProgress
-from labctl.lab.snapshots import saved_work, snapshot, undo
+from labctl.lab.snapshots import before_restore, saved_work, snapshot, undo
 from labctl.lab.snapshots.copying import format_size
 from labctl.lab.snapshots.restore import Restored, restore
 from labctl.lab.snapshots.saved_work import WorkLabel
@@ -224,7 +224,13 @@ class Replacement:
 
 
 def restore_in_course(
-    lab: LabHandle, name: str, stages: UpProgress, *, save: bool, discard_first: bool
+    lab: LabHandle,
+    name: str,
+    stages: UpProgress,
+    *,
+    save: bool,
+    discard_first: bool,
+    saves_any_state: bool = False,
 ) -> tuple[Restored, str | None]:
     """Restore the snapshot `name`, and reopen its exercise if the snapshot is saved work.
 
@@ -232,6 +238,7 @@ def restore_in_course(
     replaced work was saved, if any.
     save: False discards that work instead.
     discard_first: delete the lab's current files first if there is no space for both them and the snapshot's.
+    saves_any_state: a state without unfinished work is saved, too, as by a restore outside of the course.
     """
     paths = lab.paths
     snapshot.load(paths, name)  # raises an error for an unknown name, before anything is saved
@@ -242,6 +249,7 @@ def restore_in_course(
     # An exercise or exam only has its machines booted: setting up the cluster would change the work.
     will_be_in_course = bool(attempt or in_exam(lab) or load_record(lab).active)
     replacement = Replacement(lab, save, restored=name)
+    saves_other_state = saves_any_state and not replacement.label
 
     def commit() -> None:
         """Reopen the saved attempt and commit, as soon as the snapshot's files are in place."""
@@ -250,12 +258,15 @@ def restore_in_course(
             # The student's main lab must no longer pass its course commands on to any other lab.
             main_lab = other_labs.home_of(lab, progress.of_lab(paths))
             other_labs.release(main_lab, keep=lab.name)
+        if saves_other_state and undo.has_content(paths):
+            before_restore.keep(paths, paths.undo)
         replacement.commit()
 
     with replacement.running():
         restored = restore(
-            paths, name, stages, boot_only=will_be_in_course, discard_first=discard_first, on_swap=commit
-        )
+            paths, name, stages,
+            save=saves_other_state, boot_only=will_be_in_course, discard_first=discard_first, on_swap=commit,
+        )  # fmt: skip
         if will_be_in_course:
             continue_course(lab)
     return restored, replacement.saved

@@ -11,7 +11,7 @@ from labctl.base.errors import FAILED, OK
 from labctl.base.paths import DEFAULT_LAB, lab_flag
 from labctl.base.text import Text
 from labctl.cli.output import console
-from labctl.cli.output.work_questions import YesOption, may_remove, unfinished_in
+from labctl.cli.output.work_questions import YesOption, may_remove, work_in
 from labctl.cli.parsing.help import add
 from labctl.cli.parsing.options import (
     JsonOption,
@@ -42,13 +42,14 @@ def down(
 ) -> int:
     """Remove the lab with its nodes, networks, disks and snapshots. The node image is kept.
 
-    On a terminal, it asks first if an exercise or exam is unfinished. Without an answer, the lab stays.
+    On a terminal, it asks first if you have created a snapshot, or if an exercise or exam is unfinished.
+    Without an answer, the lab stays.
     """
     from labctl.api.down import down_all
 
     if not (keep or yes or as_json) and console.can_ask():
-        unfinished = unfinished_in(_all_labs() if every else [lab])
-        if not may_remove(unfinished, f"labctl down --keep{' --all' if every else lab_flag(lab)}"):
+        work = work_in(_all_labs() if every else [lab])
+        if not may_remove(work, f"labctl down --keep{' --all' if every else lab_flag(lab)}"):
             return FAILED
     with showing_progress("labctl down", quiet=as_json) as context:
         if every:

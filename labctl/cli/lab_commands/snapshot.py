@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 NEW_NAME = typer.Argument(metavar="NAME", help="Name of the new snapshot (default: the date and time).")
 NOTE = typer.Option("--note", "-m", metavar="TEXT", help="Description shown by `snapshot list`.")
 NO_SAVE = typer.Option(
-    "--no-save", help="Save no unfinished work, and delete the current state first if the disk is full."
+    "--no-save", help="Discard the current state instead of saving it. This also works on a full disk."
 )
 
 
@@ -91,7 +91,7 @@ def restore(
 ) -> None:
     """Restore a snapshot and start the lab.
 
-    The current state is discarded, unless an exercise or exam is unfinished; that is saved as a snapshot.
+    The current state is saved as a new snapshot, whose name is printed.
     """
     with _progress("restore", lab, quiet=as_json) as context:
         result = open_lab(lab, context).restore_snapshot(name, save=not no_save, lock_timeout=wait)

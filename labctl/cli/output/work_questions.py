@@ -39,22 +39,30 @@ def may_restart_exam(lab: str) -> bool:
     return not in_exam(LabHandle(lab)) or console.confirm(question, default=False)
 
 
-def unfinished_in(labs: Iterable[str]) -> list[str]:
-    """A sentence for each exercise or exam that the removal of these labs would delete."""
+def work_in(labs: Iterable[str]) -> list[str]:
+    """Sentences that name the exercises, exams and user's snapshots that these labs' removal would delete."""
     from labctl.api.common.handle import LabHandle
     from labctl.api.course.unfinished import unfinished_work
+    from labctl.api.snapshots import users_snapshots
 
-    return [sentence for name in labs for sentence in unfinished_work(LabHandle(name))]
+    sentences = []
+    for lab in map(LabHandle, labs):
+        sentences += unfinished_work(lab)
+        if names := users_snapshots(lab):
+            sentences.append(
+                Text("Lab {lab} has your snapshots: {names}.", lab=lab.name, names=", ".join(names))
+            )
+    return sentences
 
 
-def may_remove(unfinished: Sequence[str], keep_command: str) -> bool:
-    """Ask whether labs may be removed with their unfinished work.
+def may_remove(work: Sequence[str], keep_command: str) -> bool:
+    """Ask whether labs may be removed with the work in them.
 
-    unfinished: as from unfinished_in().  keep_command: the alternative, which only powers them off.
+    work: as from work_in().  keep_command: the alternative, which only powers them off.
     """
-    if not unfinished:
+    if not work:
         return True
-    for sentence in unfinished:
+    for sentence in work:
         console.warning(sentence)
     question = Text(
         "`{keep}` would keep this work, and --yes skips this question. Delete it?", keep=keep_command

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 from collections.abc import Sequence
 
 from labctl.base.errors import LabError, add_details
@@ -36,12 +35,7 @@ def names(paths: LabPaths) -> list[str]:
 
     A user's snapshot with the same prefix is not included.
     """
-    automatic = []
-    for name in snapshot.numbered(paths, PREFIX):
-        with contextlib.suppress(LabError):  # an unreadable one is never deleted
-            if snapshot.load(paths, name).note == snapshot.BEFORE_UP:
-                automatic.append(name)
-    return automatic
+    return list(snapshot.automatic(paths, PREFIX, [snapshot.BEFORE_UP]))
 
 
 def conclude(paths: LabPaths, earlier: Sequence[str], note: ProgressCallback) -> None:

@@ -7,9 +7,7 @@ while the processes are frozen (docs/adr/0012-snapshots.md).
 from __future__ import annotations
 
 import contextlib
-import datetime as dt
-from dataclasses import asdict, replace
-from pathlib import Path
+from dataclasses import replace
 
 from labctl.base.errors import ActionFailed, LabError
 from labctl.base.paths import LabPaths, lab_flag
@@ -21,11 +19,10 @@ from labctl.lab import lock, resolved
 from labctl.lab.engine import engine_of
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.snapshots import copying, memory, swap, undo
-from labctl.lab.snapshots.live_copy import StateDuringCopy, copy_lab
+from labctl.lab.snapshots.live_copy import copy_lab
+from labctl.lab.snapshots.metadata import write_metadata
 from labctl.lab.snapshots.snapshot import (
     BY_UP,
-    META,
-    META_FILE,
     TREE,
     Snapshot,
     folder,
@@ -50,10 +47,10 @@ def create(
     """
     what = f"labctl snapshot create --lab {paths.lab}"
     with lock.held(paths.lab, what, lock_timeout=lock_timeout, on_wait=say):
-        name = new_name(paths, wanted)
         remove_incomplete(paths)
         resume_if_frozen(paths, say)
         undo.recover(paths, say)  # cleans up after an interrupted restore
+        name = new_name(paths, wanted)
         record = resolved.load(paths)
         if record is None:
             raise ActionFailed(
@@ -145,41 +142,3 @@ def take(
             with contextlib.suppress(OSError):
                 copying.remove_tree(partial)
             raise
-
-
-def write_metadata(
-    record: ResolvedLab, partial: Path, name: str, note: str, observed: StateDuringCopy, *, created: str = ""
-) -> Snapshot:
-    """Write and return the metadata (meta.json) of `partial`, a directory about to become a snapshot.
-
-    observed: the lab's machines, quorum and pause during the copy.  created: defaults to now.
-    """
-    lab, tree = record.lab, partial / TREE
-    entry_names = sorted(path.name for path in tree.iterdir())
-    used = copying.usage(tree, entry_names)
-    memory_bytes = memory.size(partial / memory.MEMORY)
-    # By these hashes of the nodes' definitions, a restore can tell whether the lab has changed since.
-    hashes = {node: machine.spec_hash for node, machine in observed.machines.items()}
-    # A lab that is off reports no machines, so only its node image is known.
-    images = {machine.image for machine in observed.machines.values()} or {record.image}
-    metadata = Snapshot(
-        name=name,
-        lab=lab.name,
-        created=created or dt.datetime.now(dt.UTC).isoformat(timespec="seconds"),
-        family=lab.family,
-        image=record.image,
-        images=tuple(sorted(images)),
-        nodes={node.name: hashes.get(node.name, "") for node in lab.nodes},
-        until=record.until,
-        storage=lab.storage.driver,
-        quorate=observed.quorate,
-        names=tuple(entry_names),
-        size=used.disk + memory_bytes,
-        memory=memory_bytes,
-        bytes=used.size,  # `bytes` and `entries` let a restore detect a damaged copy
-        entries=used.entries,
-        note=note,
-        frozen=round(observed.frozen, 3),
-    )
-    META_FILE.write(partial / META, asdict(metadata))
-    return metadata

@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import time
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
 from pathlib import Path
 
 from labctl.base.deadline import scaled
@@ -17,6 +16,7 @@ from labctl.bubble import freeze
 from labctl.bubble import start as bubble
 from labctl.lab import flush
 from labctl.lab.snapshots import changed_blocks, copying, memory, swap
+from labctl.lab.snapshots.metadata import StateDuringCopy
 from labctl.lab.snapshots.tree_copy import TreeChanges, TreeCopy
 from labctl.lab.up import vms
 from labctl.labfile.model import LabSpec
@@ -31,15 +31,6 @@ ROUNDS = 3
 MAX_LISTED_PATHS = 10  # in an error's details
 # File timestamps come from the kernel's coarse clock, which lags by up to one tick.
 CLOCK_TICK_SECONDS = 0.1
-
-
-@dataclass(frozen=True)
-class StateDuringCopy:
-    """The lab's state during the copy. frozen: how many seconds it was frozen."""
-
-    machines: Mapping[str, ObservedMachine] = field(default_factory=dict)
-    quorate: bool = False
-    frozen: float = 0.0
 
 
 class LabCopy:

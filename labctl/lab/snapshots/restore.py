@@ -6,11 +6,12 @@ The lab is unchanged until the swap. If the swap is interrupted, the next comman
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Mapping, Sequence
-from contextlib import closing
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import closing, contextmanager, nullcontext
 from dataclasses import dataclass
 from functools import partial
 
+from labctl.base.context import cancellation
 from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import BadFile, HostLacks, UsageError
 from labctl.base.paths import LabPaths, image_store
@@ -23,7 +24,7 @@ from labctl.lab import lock, resolved
 from labctl.lab.engine import engine_of
 from labctl.lab.progress import UpProgress
 from labctl.lab.resolved import ResolvedLab
-from labctl.lab.snapshots import copying, memory, snapshot, swap, undo
+from labctl.lab.snapshots import before_restore, copying, last_writes, memory, snapshot, swap, undo
 from labctl.lab.snapshots.snapshot import TREE, Snapshot
 from labctl.lab.snapshots.tree_copy import TreeCopy
 from labctl.lab.up import vms
@@ -54,6 +55,7 @@ def restore(
     name: str,
     progress: UpProgress,
     *,
+    save: bool = False,
     for_start: bool = False,
     discard_first: bool = False,
     fencing: bool = True,
@@ -61,8 +63,9 @@ def restore(
     on_swap: Callable[[], None] = lambda: None,
     lock_timeout: float = 0.0,
 ) -> Restored:
-    """Restore a snapshot and start the lab, discarding its current state, whatever that is.
+    """Restore a snapshot and start the lab, whatever its current state is.
 
+    save: keep that state as a snapshot (before_restore.py). In an undo transaction, on_swap must do that.
     for_start: the snapshot is an exercise's start state. The lab then keeps its current description, which
     must describe the same machines.
     discard_first: delete the current state first if there is no space for both.
@@ -81,14 +84,23 @@ def restore(
             record = verify(paths, metadata)
             if for_start:
                 record = _with_current_description(paths, metadata, record)
-            # Copy the snapshot next to the lab. The lab is unchanged until swap_in() is called.
-            swap_in = _stage_copy(paths, metadata, progress, discard_first=discard_first)
-            progress.say(Text("stopping the lab and replacing its files with the snapshot"))
             freeze.thaw_if_frozen(paths)  # an interrupted snapshot may have left the lab frozen
             was_running = bubble.find(paths) is not None
-            swap_in(paths, metadata.names, name)
+            needs_flush = save and was_running
+            flushing = last_writes.flushing(paths, record, progress.say)
+            with flushing if needs_flush else nullcontext(lambda: None) as await_flush:
+                # Copy the snapshot next to the lab. The lab is unchanged until swap_in() is called.
+                swap_in = _stage_copy(paths, metadata, progress, save=save, discard_first=discard_first)
+                with _aborting_on_error(paths):
+                    await_flush()
+                    progress.say(Text("stopping the lab and replacing its files with the snapshot"))
+                    cancellation().check()
+                swap_in(paths, metadata.names, name)
             resolved.save(paths, record)
             on_swap()
+            if save:
+                for surplus in before_restore.surplus(paths, restored=name):
+                    swap.delete_with_old_content(paths, snapshot.folder(paths, surplus))
         # If the snapshot has the VMs' RAM, they resume from it instead of booting.
         memory_directory = snapshot.folder(paths, name) / memory.MEMORY if metadata.memory else None
         request = UpRequest(
@@ -107,6 +119,8 @@ def restore(
         if quorate and (boot_only or record.until == Until.NODES):
             with progress.during(Text("cluster")):
                 quorate = _await_quorum(record.lab, paths, progress)
+        elif record.lab.cluster.enabled and name in before_restore.saves(paths):
+            quorate = _has_quorum(record.lab, paths)  # the nodes were not asked when they were saved
     return Restored(metadata, quorate, time.monotonic() - began, progress.times)
 
 
@@ -270,7 +284,9 @@ def require_same_machines(paths: LabPaths, chosen: Snapshot, lab: LabSpec) -> No
 Commit = Callable[[LabPaths, Sequence[str], str], None]
 
 
-def _stage_copy(paths: LabPaths, chosen: Snapshot, progress: UpProgress, *, discard_first: bool) -> Commit:
+def _stage_copy(
+    paths: LabPaths, chosen: Snapshot, progress: UpProgress, *, save: bool, discard_first: bool
+) -> Commit:
     """Copy the snapshot next to the lab, and return the function that swaps it in.
 
     If there is no space for the copy and discard_first is set, nothing is copied yet. The returned function
@@ -290,7 +306,7 @@ def _stage_copy(paths: LabPaths, chosen: Snapshot, progress: UpProgress, *, disc
         progress.say(Text("copying {amount} of lab data", amount=copying.format_size(needed)))
         _copy_beside_lab(paths, chosen, needed, fix)
         # If the calling command can be undone, the swap keeps the replaced files for that.
-        return partial(swap.commit, undoable=undo.claim_content(paths))
+        return partial(swap.commit, undoable=undo.claim_content(paths), save=save)
     except HostLacks as error:
         if not discard_first:
             raise
@@ -315,17 +331,35 @@ def _copy_beside_lab(paths: LabPaths, chosen: Snapshot, size: int, fix: str) -> 
 
     Raises HostLacks if the disk becomes full; its message has the copy's `size` and the advice `fix`.
     """
-    with copying.on_disk_full(
-        Text("The disk became full while restoring snapshot {name}; the lab is unchanged.", name=chosen.name),
-        Text("The snapshot's disks use {size} of disk space.", size=copying.format_size(size)),
-        fix,
+    with (
+        copying.on_disk_full(
+            Text(
+                "The disk became full while restoring snapshot {name}; the lab is unchanged.",
+                name=chosen.name,
+            ),
+            Text("The snapshot's disks use {size} of disk space.", size=copying.format_size(size)),
+            fix,
+        ),
+        _aborting_on_error(paths),
     ):
-        try:
-            staging_directory = swap.prepare(paths)
-            TreeCopy(snapshot.folder(paths, chosen.name) / TREE, staging_directory).copy_all(chosen.names)
-        except BaseException:
-            swap.abort(paths)
-            raise
+        staging_directory = swap.prepare(paths)
+        TreeCopy(snapshot.folder(paths, chosen.name) / TREE, staging_directory).copy_all(chosen.names)
+
+
+@contextmanager
+def _aborting_on_error(paths: LabPaths) -> Iterator[None]:
+    """Remove the staged copy if the block fails or is interrupted."""
+    try:
+        yield
+    except BaseException:
+        swap.abort(paths)
+        raise
+
+
+def _has_quorum(lab: LabSpec, paths: LabPaths) -> bool:
+    with closing(engine_of(paths)) as engine:
+        members = (state.ask(engine.node(node.name)) for node in lab.nodes)
+        return any(member.cluster and member.cluster.quorate for member in members)
 
 
 def _await_quorum(lab: LabSpec, paths: LabPaths, progress: UpProgress) -> bool:

@@ -11,9 +11,7 @@ from pathlib import Path
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
 from labctl.base.stored_file import StoredFile
-from labctl.lab import resolved
-from labctl.lab.snapshots import capture, snapshot, undo
-from labctl.lab.snapshots.live_copy import StateDuringCopy
+from labctl.lab.snapshots import metadata, snapshot, undo
 from labctl.labfile.sections import Frozen
 
 PREFIX = "unfinished-"
@@ -78,11 +76,7 @@ def commit(paths: LabPaths, label: WorkLabel) -> str:
         note = snapshot.WORK_ON_EXERCISE.format(exercise=label.exercise)
     else:
         note = snapshot.WORK_ON_EXAM
-    # Use the current lab.json if the previous files include none.
-    record = resolved.load(paths, paths.undo / undo.TREE) or resolved.known(paths)
     undo.record_power_off(paths)  # lets a restore bring back the nodes' saved run-time state
     LABEL_FILE.write(paths.undo / LABEL, label.model_dump())
-    capture.write_metadata(record, paths.undo, name, note, StateDuringCopy(), created=label.created)
-    paths.snapshots.mkdir(mode=0o700, exist_ok=True)
-    paths.undo.rename(snapshot.folder(paths, name))
+    metadata.adopt(paths, paths.undo, name, note, created=label.created)
     return name

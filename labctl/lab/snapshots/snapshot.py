@@ -2,18 +2,19 @@
 
 from __future__ import annotations
 
+import contextlib
 import datetime as dt
 import re
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 import labctl
-from labctl.base.errors import BadFile, UsageError, did_you_mean, raise_if_unreadable
+from labctl.base.errors import BadFile, LabError, UsageError, did_you_mean, raise_if_unreadable
 from labctl.base.paths import LabPaths
 from labctl.base.stored_file import DamagedFile, NewerFile, StoredFile
-from labctl.base.text import ProgressCallback, Text
+from labctl.base.text import ProgressCallback, Text, recognised
 from labctl.lab import lock
 from labctl.lab.snapshots import copying
 
@@ -73,9 +74,11 @@ META_FILE = StoredFile(_parse_metadata, newest=FORMAT)
 BY_UP = Text("made by labctl up")
 BY_COURSE = Text("made by labctl exercise")
 BEFORE_UP = Text("the lab before labctl up changed it")
+BEFORE_RESTORE = Text("the lab before a restore")
+BETWEEN_RESTORES = Text("the lab between two restores in a row")
 WORK_ON_EXERCISE, WORK_ON_EXAM = Text("unfinished work on {exercise}"), Text("unfinished work in the exam")
 NOTES = (
-    BY_UP, BY_COURSE, BEFORE_UP, WORK_ON_EXERCISE, WORK_ON_EXAM,
+    BY_UP, BY_COURSE, BEFORE_UP, BEFORE_RESTORE, BETWEEN_RESTORES, WORK_ON_EXERCISE, WORK_ON_EXAM,
     Text("the lab before the course"), Text("the start of {exercise}"),
 )  # fmt: skip
 
@@ -102,6 +105,31 @@ def next_numbered(paths: LabPaths, prefix: str) -> str:
     taken = numbered(paths, prefix)
     last_number = int(taken[-1].removeprefix(prefix)) if taken else 0
     return f"{prefix}{last_number + 1}"
+
+
+def automatic(paths: LabPaths, prefix: str, notes: Collection[str]) -> dict[str, Snapshot]:
+    """Return the numbered snapshots that have one of these notes, by name, oldest first.
+
+    A user's snapshot with the same prefix is not among them, nor is an unreadable one.
+    """
+    found = {}
+    for name in numbered(paths, prefix):
+        with contextlib.suppress(LabError):
+            if (metadata := load(paths, name)).note in notes:
+                found[name] = metadata
+    return found
+
+
+def made_by_user(paths: LabPaths) -> list[str]:
+    """Return the names of the snapshots that labctl has not taken by itself, and of the unreadable ones."""
+
+    def is_automatic(name: str) -> bool:
+        try:
+            return isinstance(recognised(load(paths, name).note, NOTES), Text)
+        except LabError:
+            return False
+
+    return [name for name in names(paths) if not is_automatic(name)]
 
 
 def free_space(paths: LabPaths) -> Text:

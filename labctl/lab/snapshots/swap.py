@@ -20,6 +20,7 @@ from labctl.base.errors import ActionFailed, is_full
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
 from labctl.base.threads import ThreadPool
+from labctl.lab import space_reserve
 from labctl.lab.down import end_processes
 from labctl.lab.snapshots import copying
 from labctl.lab.snapshots.copying import remove_tree
@@ -52,19 +53,36 @@ def prepare(paths: LabPaths) -> Path:
 
 def abort(paths: LabPaths) -> None:
     """Discard the new content, unless the swap has been committed."""
-    if not _marker(paths).exists():
+    if not is_pending(paths):
         remove_tree(_work_directory(paths))
 
 
-def commit(paths: LabPaths, names: Sequence[str], snapshot: str = "", *, undoable: bool = False) -> None:
+def commit(
+    paths: LabPaths, names: Sequence[str], snapshot: str = "", *, undoable: bool = False, save: bool = False
+) -> None:
     """Stop the lab, and replace its files with those that were copied into the directory from prepare().
 
     names: the new top-level entries.  snapshot: the snapshot that they come from, if any.
-    undoable: keep the old files for undo.roll_back(). Otherwise deleting_old_content() or the next command
-    deletes them.
+    undoable: keep the old files for undo.roll_back().  save: otherwise, turn them into a snapshot.
+    Without either, deleting_old_content() or the next command deletes them.
     """
-    _mark(paths, names, snapshot, whole=True, undoable=undoable)
-    _swap_if_marked(paths)
+    try:
+        _mark(paths, names, snapshot, whole=True, undoable=undoable, save=save)
+        _swap_if_marked(paths)
+    except KeyboardInterrupt:
+        _swap_if_marked(paths)  # it takes only a moment, and leaves the lab in one state or the other
+        raise
+
+
+def delete_with_old_content(paths: LabPaths, directory: Path) -> None:
+    """Move a directory to the content that commit() has replaced, so that it is deleted with that."""
+    _work_directory(paths).mkdir(mode=0o700, exist_ok=True)
+    directory.rename(_work_directory(paths) / directory.name)
+
+
+def is_pending(paths: LabPaths) -> bool:
+    """Whether a swap is committed, and waits for finish_interrupted()."""
+    return _marker(paths).exists()
 
 
 @contextlib.contextmanager
@@ -154,7 +172,8 @@ def _swap_if_marked(paths: LabPaths) -> bool:
     """Stop the lab and replace its files as the marker file describes. Returns False if there is no marker.
 
     The marker lists the new top-level entries and the snapshot that they come from. It is removed last, so an
-    interrupted swap can be resumed. If it says "undoable", the old files are kept for a rollback.
+    interrupted swap can be resumed. If it says "undoable", the old files are kept for a rollback. If it
+    says "save", they become a snapshot.
     """
     try:
         marker = json.loads(_marker(paths).read_text())
@@ -166,11 +185,32 @@ def _swap_if_marked(paths: LabPaths) -> bool:
     if not is_copy_complete:  # there was no space to copy the snapshot before deleting the old files
         _copy_in_place(paths, names, snapshot)
         _mark(paths, names, snapshot, whole=True)
-    old_tree = paths.undo / "tree" if marker.get("undoable") else _work_directory(paths) / "old"
-    _exchange_entries(paths, names, old_tree)
+    if marker.get("undoable"):
+        _exchange_entries(paths, names, paths.undo / "tree")
+    elif marker.get("save"):
+        _exchange_and_save(paths, names)
+    else:
+        _exchange_entries(paths, names, _work_directory(paths) / "old")
     paths.restored.write_text(json.dumps({"snapshot": snapshot, "at": time.time()}))
     _marker(paths).unlink()
     return True
+
+
+def _exchange_and_save(paths: LabPaths, new_names: Collection[str]) -> None:
+    """Exchange the lab's entries, and turn the old ones into a snapshot. This can be repeated."""
+    from labctl.lab.snapshots import before_restore  # slow to import
+
+    replaced = _work_directory(paths) / "replaced"
+    space_reserve.release_if_needed(paths)  # the nodes' last writes may have filled the disk
+    with copying.on_disk_full(
+        Text("The disk became full while saving the previous state; lab {lab} is stopped.", lab=paths.lab),
+        Text("Nothing is lost, and the next command continues the restore."),
+        Text("free some disk space on the host, then run: labctl up --lab {lab}", lab=paths.lab),
+    ):
+        replaced.mkdir(mode=0o700, exist_ok=True)
+        _exchange_entries(paths, new_names, replaced / "tree")
+        if any((replaced / "tree").iterdir()):  # it is empty if an interrupted call has saved the files
+            before_restore.keep(paths, replaced)
 
 
 def _exchange_entries(paths: LabPaths, new_names: Collection[str], old_tree: Path) -> None:
@@ -192,11 +232,23 @@ def _exchange_entries(paths: LabPaths, new_names: Collection[str], old_tree: Pat
 
 
 def _mark(
-    paths: LabPaths, names: Collection[str], snapshot: str, *, whole: bool, undoable: bool = False
+    paths: LabPaths,
+    names: Collection[str],
+    snapshot: str,
+    *,
+    whole: bool,
+    undoable: bool = False,
+    save: bool = False,
 ) -> None:
     """Write the marker. whole: the new content is complete, and need not be copied from the snapshot."""
     _work_directory(paths).mkdir(mode=0o700, exist_ok=True)
-    marker = {"names": sorted(names), "snapshot": snapshot, "whole": whole, "undoable": undoable}
+    marker = {
+        "names": sorted(names),
+        "snapshot": snapshot,
+        "whole": whole,
+        "undoable": undoable,
+        "save": save,
+    }
     files.write(_marker(paths), json.dumps(marker))
 
 

@@ -57,6 +57,11 @@ def write_disk(lab: Driver, content: bytes) -> None:
         image.write(content)
 
 
+def restore(lab: Driver, name: str) -> str:
+    """Restore a snapshot, and return the name under which the replaced state is saved."""
+    return json.loads(lab.snapshot("restore", name, "--json").stdout)["saved"]
+
+
 def fencings(lab: Driver) -> str:
     return lab.on("node1", "stonith_admin", "--history", "*").stdout
 
@@ -95,18 +100,37 @@ def test_a_lab_that_is_broken_in_every_way(kept: Driver) -> None:
     kept.engine.freeze("node4")
     kept.on("node1", "rm", "-rf", "/etc/corosync", "/var/lib/pacemaker", "/usr/bin/systemctl")
     kept.paths.record.write_text("no json")
-    kept.snapshot("restore", BASE)
+    saved = restore(kept, BASE)
     kept.await_online(*ALL)
     assert kept.on("node2", "cat", "/root/kept").stdout == "before\n"
+    kept.snapshot("delete", saved)
+
+
+@pytest.mark.parametrize("fault", [(), ("stall-disk", "node2"), ("freeze", "node2")], ids=" ".join)
+def test_the_replaced_state_has_the_unsynced_writes(kept: Driver, fault: tuple[str, ...]) -> None:
+    mount = "mkdir -p /shared && mount /dev/sdc /shared"
+    kept.on("node1", "sh", "-ec", f"mkfs.ext4 -qF /dev/sdc; {mount}; echo shared >/shared/work")
+    kept.on("node2", "sh", "-c", "echo local >/root/work")
+    if fault:
+        Lab(NAME).inject_fault(*fault)
+    saved = restore(kept, BASE)
+    assert not kept.on("node2", "test", "-e", "/root/work", check=False).ok
+    assert json.loads(kept.snapshot("restore", saved, "--no-save", "--json").stdout)["quorate"]
+    assert kept.on("node1", "sh", "-ec", f"{mount}; cat /shared/work; umount /shared").stdout == "shared\n"
+    assert kept.on("node2", "cat", "/root/work").stdout == "local\n"
+    kept.on("node2", "rm", "/root/work")
+    kept.await_online(*ALL)
+    kept.snapshot("delete", saved)
+    assert kept.snapshots() == [BASE]
 
 
 def test_a_lab_that_does_not_run(kept: Driver) -> None:
     run(["kill", "-KILL", str(kept.bubble().init)], timeout=10)
     wait_until("the lab to end", lambda: not kept.runs(), timeout=TIMEOUT)
     kept.snapshot("create", "switched-off")
-    kept.snapshot("restore", "switched-off")
+    saved = restore(kept, "switched-off")
     kept.await_online(*ALL)
-    kept.snapshot("delete", "switched-off")
+    kept.snapshot("delete", "switched-off", saved)
     assert kept.snapshots() == [BASE]
 
 
@@ -133,7 +157,7 @@ def test_a_node_with_much_data_that_keeps_writing(kept: Driver) -> None:
     kept.on("node1", "systemd-run", "--quiet", "--unit=lines", "bash", "-c", writer.replace("$", "$$"))
     written_before = int(kept.on("node1", "sh", "-c", "sleep 1; wc -l </root/lines").stdout)
     kept.snapshot("create", "large")
-    kept.snapshot("restore", "large")
+    kept.snapshot("restore", "large", "--no-save")
     kept.on("node1", "sha256sum", "--check", "/root/sum")
     lines = kept.on("node1", "cat", "/root/lines").stdout.split()
     assert len(lines) > written_before
@@ -197,18 +221,22 @@ def test_a_lab_left_frozen_goes_on_with_up(kept: Driver) -> None:
     kept.await_online(*ALL)
 
 
-@pytest.mark.parametrize("moment", ["tree", "marker", "old"])
+@pytest.mark.parametrize("moment", [".restore/tree", ".restore/marker", "snapshots/before-restore-1"])
 def test_a_killed_restore(kept: Driver, moment: str) -> None:
     """Before the copy is whole the lab is as it was; from then on `up` finishes what was begun."""
     kept.on("node2", "sh", "-c", "echo after >/root/kept")
     begun = kept.begin_snapshot("restore", BASE)
-    begun.await_file(kept.paths.root / ".restore" / moment)
+    begun.await_file(kept.paths.root / moment)
     begun.kill()
     kept.up()
     kept.await_online(*ALL)
     assert not (kept.paths.root / ".restore").exists()
     found = kept.on("node2", "cat", "/root/kept").stdout
-    assert found in ({"before\n", "after\n"} if moment == "tree" else {"before\n"})
+    assert found in ({"before\n", "after\n"} if moment == ".restore/tree" else {"before\n"})
+    saves = [name for name in kept.snapshots() if name != BASE]
+    assert saves == (["before-restore-1"] if found == "before\n" else [])
+    if saves:
+        kept.snapshot("delete", *saves)
     kept.on("node2", "sh", "-c", "echo before >/root/kept")
 
 

@@ -279,7 +279,22 @@ def test_a_snapshot_is_created_and_restored(lab, tab):
     tab.finished("snapshot.restore")
     all_online(tab)
     tab.run("node1", "grep -x saved /root/note")
-    lab.snapshot("delete", "clicked")
+    tab.see(snapshot="before-restore-1")
+    lab.snapshot("delete", "clicked", "before-restore-1")
+
+
+def test_a_cancelled_restore_names_the_saved_state(lab, tab):
+    lab.snapshot("create", "cancelled")
+    tab.go("snapshots")
+    tab.find(tab.see(snapshot="cancelled"), do="restore").click()
+    tab.agree("snapshot restore cancelled")
+    wait_until("the swap", (lab.paths.snapshots / "before-restore-1").exists, timeout=120, every=0.02)
+    tab.find(tab.see(running="snapshot.restore"), do="cancel").click()
+    expect(tab.see(problem="cancelled")).to_contain_text("snapshot restore before-restore-1")
+    lab.disconnect()
+    lab.up()
+    all_online(tab)
+    lab.snapshot("delete", "cancelled", "before-restore-1")
 
 
 def test_a_terminal_marks_the_restart_of_its_node(lab, tab):

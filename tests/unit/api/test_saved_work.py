@@ -1,9 +1,6 @@
 """Saving and returning to unfinished work, with real files of a lab whose machines never start."""
 
-import contextlib
 import os
-import select
-import sys
 from types import SimpleNamespace
 
 import pytest
@@ -17,7 +14,6 @@ from labctl.api.course.unfinished import unfinished_work
 from labctl.base import events
 from labctl.base.errors import FAILED, OK, USAGE, ActionFailed, Busy, HostLacks
 from labctl.cli.main import run
-from labctl.cli.output import console, work_questions
 from labctl.course import attempt, attempt_notes
 from labctl.course.records import progress
 from labctl.lab import disk_use, lock, resolved
@@ -29,6 +25,7 @@ from tests.rig.errors import raises_code
 from tests.rig.kills import CHANGES, killed_at
 from tests.rig.records import record_pass
 from tests.rig.small_course import write_course
+from tests.rig.terminal_keys import typing
 
 FIRST, SECOND, *MORE = (f"extra/{name}" for name in "abcdefg")
 
@@ -45,7 +42,7 @@ def course(paths, tmp_path, monkeypatch, seen, no_processes):
     resolved.save(paths, resolved.ResolvedLab(options=LabOptions(), described=description, lab=description))
     paths.storage.mkdir()
     write(paths, "fresh")
-    capture.create(paths, "fresh-nodes", say=lambda _: None)
+    capture.create(paths, "fresh-nodes", note=snapshot.BY_UP, say=lambda _: None)
     for module in (restore, starts, saving):
         monkeypatch.setattr(module, "bring_up_locked", lambda *_, **__: paths.storage.mkdir(exist_ok=True))
     monkeypatch.setattr(restore, "_verify_images", lambda *_: None)
@@ -138,6 +135,26 @@ def test_finished_work_is_neither_saved_nor_offered(course, paths):
     assert course.saved_work(FIRST) is None
     assert course.start(FIRST, save=False).saved is None
     assert not paths.undo.exists()
+
+
+@pytest.mark.parametrize("is_finished", [False, True])
+def test_a_restore_also_saves_a_state_without_unfinished_work(course, paths, seen, is_finished):
+    record_pass(paths, FIRST)
+    if is_finished:
+        course.finish()
+        write(paths, "work")
+    saved = course.lab.restore_snapshot("fresh-nodes").saved
+    assert (saved, state(course)[1]) == ("before-restore-1", "fresh")
+    assert [event for event in seen if isinstance(event, events.Note) and saved in event.message]
+    assert course.lab.restore_snapshot(saved, save=False).saved is None
+    assert state(course)[1] == "work"
+    assert not paths.undo.exists()
+
+
+def test_unfinished_work_in_a_lab_with_a_damaged_record_is_saved(course, paths):
+    paths.record.write_text("no json")
+    course.lab.restore_snapshot(course.lab.restore_snapshot("fresh-nodes").saved)
+    assert state(course) == (FIRST, "work")
 
 
 def saved_exercises(course):
@@ -278,21 +295,6 @@ def test_a_passed_exercise_needs_no_space(course, paths):
     record_pass(paths, FIRST)
     course.start(SECOND)
     assert state(course) == (SECOND, SECOND)
-
-
-@contextlib.contextmanager
-def typing(monkeypatch, keys):
-    """A terminal on which these keys have been typed, and where a minute is short."""
-    ours, theirs = os.openpty()
-    os.write(ours, keys.encode())
-    if keys:
-        select.select([theirs], [], [], 60)
-    with open(theirs, encoding="utf-8") as stdin, monkeypatch.context() as patch:  # noqa: PTH123
-        patch.setattr(sys, "stdin", stdin)
-        patch.setattr(console, "can_ask", lambda: True)
-        patch.setattr(work_questions, "ANSWER_SECONDS", 0.01)
-        yield
-    os.close(ours)
 
 
 @pytest.mark.parametrize(

@@ -229,6 +229,7 @@ def test_watching_goes_with_no_report(option: list[str], capsys: pytest.CaptureF
     [
         (["up"], True),
         (["--debug", "snapshot", "create", "x"], True),
+        (["snapshot", "restore", "x"], False),  # it says itself what state the lab is in
         (["check", "--watch"], False),
         (["logs", "-f"], False),
         ([], False),

@@ -33,7 +33,7 @@ async function runSaving(action, onStart) {
   if (result) {
     if (result.saved) {
       const text = t(
-        "Your unfinished work is saved as the snapshot {name}. Restore it to return to that work.",
+        "The previous state is saved as the snapshot {name}. Restore it to return to that state.",
         {
           name: result.saved,
         },
@@ -62,7 +62,7 @@ async function runSaving(action, onStart) {
  * Runs the action if the user agrees. Resolves as run() does, or to null if the user declines.
  * title, text, verb: the question, the consequence, and the button.  onStart: as for run().
  * details: an element below the text.  instead: the verb and the action of a second button.
- * saves: the action saves unfinished work; if there is no room for that, a second question follows.
+ * saves: the action saves the state that it replaces; if there is no room for that, a second question follows.
  */
 export async function confirm(action, { saves, onStart, ...question }) {
   const chosen = await choose(action, question);

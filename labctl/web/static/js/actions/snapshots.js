@@ -106,7 +106,7 @@ const restore = (name) =>
     {
       title: t("Restore the snapshot {name}?", { name }),
       text: t(
-        "The current state of the nodes, the cluster and the disks is discarded. If an exercise is unfinished, it is saved first.",
+        "The nodes, the cluster and the disks return to this snapshot. Their current state is saved as a new snapshot.",
       ),
       verb: t("Restore"),
       saves: true,

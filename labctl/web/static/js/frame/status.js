@@ -1,6 +1,6 @@
 // The line at the bottom, with the last action and its command, and the message that may float above it.
 import { t } from "../state/language.js";
-import { cancel, lastOperation, runningOperation } from "../state/operations.js";
+import { cancel, hasProblem, lastOperation, runningOperation } from "../state/operations.js";
 import { state, update } from "../state/store.js";
 import { Button, IconButton, Notice } from "../ui/controls.js";
 import { html, useEffect } from "../ui/html.js";
@@ -68,7 +68,7 @@ function LastAction({ operation }) {
     html`
       <${Button} kind="quiet" icon="stop" onClick=${() => cancel(operation)}>${t("Cancel")}<//>
     `}
-    ${operation.state === "failed" &&
+    ${hasProblem(operation) &&
     html`
       <${Button} kind="quiet" onClick=${() => update({ toast: { problem: operation.error } })}>
         ${t("Details")}

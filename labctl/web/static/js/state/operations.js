@@ -23,9 +23,13 @@ export async function run(action, onStart) {
     receiveOperation(state.operations.get(started.id) ?? started);
     onStart?.();
   });
-  if (ended?.state === "failed") update({ toast: { problem: ended.error } });
+  if (hasProblem(ended)) update({ toast: { problem: ended.error } });
   return ended?.state === "succeeded" ? ended.result : null;
 }
+
+/** Whether an operation has failed, or was cancelled and says what state it has left. */
+export const hasProblem = (operation) =>
+  operation?.state === "failed" || (operation?.state === "cancelled" && Boolean(operation.error?.details));
 
 export function cancel({ id }) {
   request("DELETE", ofLab(`operations/${id}`)).catch(({ problem }) => update({ toast: { problem } }));

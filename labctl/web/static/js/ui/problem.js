@@ -8,7 +8,9 @@ import { Prose } from "./prose.js";
 const BRIEF_DETAILS = 200; // characters; such details are a sentence, e.g. the rule for a refused name
 
 export function Problem({ problem: { code, message, details, fix }, children }) {
-  const isBrief = details && details.length < BRIEF_DETAILS && !details.includes("\n");
+  // The details of a cancelled action say what state the lab is in, so they are never folded away.
+  const isBrief =
+    details && (code === "cancelled" || (details.length < BRIEF_DETAILS && !details.includes("\n")));
   return html`
     <${Notice} tone="bad" role="alert" data-problem=${code}>
       <p><${Prose} text=${isBrief ? `${message} ${details}` : message} /></p>

@@ -20,7 +20,7 @@ from labctl.base.host_names import short
 from labctl.base.threads import in_parallel
 from labctl.base.wait import wait_until
 from labctl.lab.up.options import Storage
-from labctl.pacemaker.idle import DC_IDLE, IDLE
+from labctl.pacemaker.idle import DC_IDLE, idle_test
 
 SECONDS = 120.0
 DAEMONS = {"corosync-crash": "corosync", "controller-crash": "pacemaker-controld"}
@@ -144,7 +144,7 @@ class IncidentLab:
                 first.run("crm_attribute", "--name=stonith-timeout", "--update=5s")
             elif kind in SERVICES:
                 first.run("sh", "-ec", SERVICES[kind].setup, resource, first.hostname, timeout=SECONDS)
-        run_until(first, IDLE)
+        run_until(first, idle_test(0))
         self._on_all("sync --file-system /etc")  # a power loss would leave the agent empty
 
     def _nodes_for(self, incident: PlannedIncident) -> list[Node]:
@@ -155,12 +155,12 @@ class IncidentLab:
         host = first.run("crm_resource", "--locate", "--quiet", "-r", incident.resource).stdout.strip()
         if incident.kind == "start-failure":
             first.run("sh", "-c", ON_OTHER["disable"], incident.resource)
-            run_until(first, IDLE)
+            run_until(first, idle_test(0))
         elif incident.kind == "pause":
             first.run(
                 "crm_resource", "-r", f"fence-{short(host)}", "-p", "pcmk_delay_base", "-v", FENCE_DELAY
             )
-            run_until(first, IDLE)
+            run_until(first, idle_test(0))
         position = self.hostnames.index(host)
         return [*self._nodes[position:], *self._nodes[:position]]
 
@@ -227,10 +227,10 @@ class IncidentLab:
             run_until(other, """cibadmin --query | grep -q 'have-quorum="0"'""")
         elif incident.kind == "controller-crash":
             time.sleep(3)  # pacemakerd respawns it, and the node may be fenced nevertheless
-        run_until(other, IDLE)
+        run_until(other, idle_test(0))
         if incident.kind in (*REBOOTING, "controller-crash"):
             self._lab.wait_for_node(victim.name, timeout=SECONDS)
-            run_until(other, IDLE)
+            run_until(other, idle_test(0))
         elif incident.kind == "cut":
             self._lab.wait_for_node(victim.name, state="booted", timeout=SECONDS)
 
@@ -242,7 +242,7 @@ class IncidentLab:
         if incident.kind in ("power-off", "cut", "quorum-loss", "failed-fencing", "shutdown"):
             for node in self._nodes:
                 self._lab.wait_for_node(node.name, timeout=SECONDS)
-            run_until(other, IDLE)
+            run_until(other, idle_test(0))
         if incident.kind == "start-failure":
             self._on_all('rm "/run/fail-$0-start"', incident.resource)
 

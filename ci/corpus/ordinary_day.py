@@ -22,7 +22,7 @@ from labctl import Lab, Node
 from labctl.base.files import write
 from labctl.base.wait import wait_until
 from labctl.nodes.cluster.cib import fence_device, fence_options
-from labctl.pacemaker.idle import IDLE
+from labctl.pacemaker.idle import idle_test
 
 PCS_SECONDS = 300.0
 REBOOT_SECONDS = 420.0  # systemd waits up to five minutes for pcsd to stop
@@ -64,7 +64,7 @@ class OrdinaryDay:
         names = [node.hostname for node in self._nodes]
         self._pcs(first, "host", "auth", *names, "-u", "hacluster", "-p", spec.credentials.hacluster_password)
         self._pcs(first, "cluster", "setup", "shop", *names, "--start", "--enable", "--wait", "--force")
-        run_until(first, IDLE)
+        run_until(first, idle_test(0))
         for node in spec.nodes:
             options = [f"{key}={value}" for key, value in fence_options(spec, node).items()]
             self._pcs(first, "stonith", "create", fence_device(node), "fence_ipmilan", *options)
@@ -76,7 +76,7 @@ class OrdinaryDay:
 
     def _stop_and_start(self, node: Node) -> None:
         self._pcs(node, "cluster", "stop")
-        run_until(self._peer_of(node), IDLE)
+        run_until(self._peer_of(node), idle_test(0))
         self._pcs(node, "cluster", "start")
         self._settle()
 
@@ -95,13 +95,13 @@ class OrdinaryDay:
         node = self._host_of("web")
         for command in ("standby", "unstandby"):
             self._pcs(node, "node", command)
-            run_until(node, IDLE)
+            run_until(node, idle_test(0))
 
     def _maintenance(self) -> None:
         """Restart a node's cluster software while its resources keep running."""
         node = self._host_of("web")
         self._pcs(node, "property", "set", "maintenance-mode=true")
-        run_until(node, IDLE)
+        run_until(node, idle_test(0))
         self._stop_and_start(node)
         self._pcs(node, "property", "set", "maintenance-mode=false")
         self._settle()
@@ -116,7 +116,7 @@ class OrdinaryDay:
         for node in self._nodes:
             peer = self._peer_of(node)
             self._pcs(node, "node", "standby")
-            run_until(node, IDLE)
+            run_until(node, idle_test(0))
             self._pcs(node, "cluster", "stop")
             self._reboot(node)
             self._lab.wait_for_node(node.name, state="standby")
@@ -131,7 +131,7 @@ class OrdinaryDay:
     def _settle(self) -> None:
         for node in self._nodes:
             self._lab.wait_for_node(node.name, timeout=SECONDS)
-        run_until(self._nodes[0], IDLE)
+        run_until(self._nodes[0], idle_test(0))
 
     def _dc(self) -> Node:
         self._settle()

@@ -18,13 +18,18 @@ from labctl.base.deadline import Deadline
 from labctl.base.errors import LabError, UsageError
 from labctl.base.text import Joined, Text
 from labctl.base.wait import NotYet
+from labctl.diagnose.checks.resource_state import find_instances
 from labctl.diagnose.checks.roster import Roster, roster_of, rosters_from
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster.query import ClusterQuery, wait_for_cluster
+from labctl.pacemaker.cib.clones import primitive_of
+from labctl.pacemaker.idle import is_idle
+from labctl.pacemaker.scheduler.decision import next_transition
 from labctl.pacemaker.status import ClusterView
 
 T = TypeVar("T")
 DEFAULT_SECONDS = 120.0
+SCHEDULER_SECONDS = 30.0
 
 
 @dataclass(frozen=True)
@@ -33,6 +38,7 @@ class WaitAttempt:
 
     query: ClusterQuery
     description: LabSpec
+    deadline: Deadline
 
     @cached_property
     def clusters(self) -> tuple[Roster, ...]:
@@ -64,6 +70,36 @@ class WaitAttempt:
         if stale := sorted(listed_online - powered_on):
             raise NotYet(Text("the cluster has not yet noticed that {nodes} stopped", nodes=", ".join(stale)))
         return view
+
+    def is_idle(self, roster: Roster) -> bool:
+        """Whether a cluster has no action to run. Raises LabError."""
+        if not roster.reference:
+            return False
+        return is_idle(self.query.engine.node(roster.reference), longest_delay=self.deadline.remaining)
+
+    def settled_view(self, roster: Roster, resource: str, operations: frozenset[str]) -> ClusterView:
+        """Return a cluster's status, or raise NotYet if it has yet to run such an operation on the resource.
+
+        The status alone does not show a change of the configuration on which Pacemaker has not acted, so this
+        asks the scheduler. Actions of other resources do not count.
+        """
+        if not roster.reference:
+            raise NotYet(Text("Pacemaker is not running or has not elected a DC"))
+        node = self.query.engine.node(roster.reference)
+        transition = next_transition(node, timeout=SCHEDULER_SECONDS)
+        primitives = {primitive_of(instance.id) for instance in find_instances(transition.view, resource)}
+        planned = transition.operations_on(primitives) & operations
+        if not planned:
+            return transition.view
+        if self.is_idle(roster):  # it has finished meanwhile, or does not begin this rebalancing
+            return next_transition(node, timeout=SCHEDULER_SECONDS).view
+        raise NotYet(
+            Text(
+                "Pacemaker has pending actions for {resource}: {operations}",
+                resource=resource,
+                operations=", ".join(sorted(planned)),
+            )
+        )
 
 
 @operation
@@ -104,12 +140,13 @@ def repeat(
     description = lab.description()
     began = time.monotonic()
     with lab.engine() as engine, internal_failures.raising(lab.paths, tolerate_restarts=True):
+        deadline = Deadline(DEFAULT_SECONDS, engine) if timeout is None else Deadline.fixed(timeout)
 
         def judge(query: ClusterQuery) -> T:
             """Make one attempt. Any LabError in it, except a UsageError, counts as NotYet."""
             lab.require_running()
             try:
-                return attempt(WaitAttempt(query, description))
+                return attempt(WaitAttempt(query, description, deadline))
             except UsageError:
                 raise
             except LabError as error:  # a node may lose power during a command
@@ -120,7 +157,7 @@ def repeat(
             engine,
             [node.name for node in description.nodes],
             judge,
-            deadline=Deadline(DEFAULT_SECONDS, engine) if timeout is None else Deadline.fixed(timeout),
+            deadline=deadline,
             every=0.2,
             at_most=1.0,
             fix=f"labctl status{lab.flag}",

@@ -20,13 +20,15 @@ from labctl.lab.up.observe import current_rosters
 from labctl.labfile.model import NodeSpec
 from labctl.nodes.cluster import state
 from labctl.nodes.cluster.pcs import await_pcsd
-from labctl.pacemaker.idle import is_idle
 from labctl.pacemaker.status import ClusterView, Resource
 
 ResourceState = Literal["started", "promoted", "stopped"]
 NodeState = Literal["online", "standby", "offline", "booted"]
 
 ASK_SECONDS = 10.0
+# The operations that a wait outlasts. A promoted instance is demoted before it stops or restarts.
+ROLE_CHANGES = frozenset({"promote", "demote", "reload", "reload-agent"})
+STATE_CHANGES = ROLE_CHANGES | {"start", "stop", "migrate_to", "migrate_from"}
 
 
 class Waited(Result):
@@ -89,6 +91,7 @@ def wait_for_resource(
 ) -> ResourceWaited:
     """Wait until a resource, every member of a group, or an instance of a clone has this state.
 
+    The state counts only once Pacemaker has no action left that would change it.
     on: a node that must run it.  not_on: a node that must not. The result's `node` says where it runs.
     Raises TimedOut.
     """
@@ -101,13 +104,18 @@ def wait_for_resource(
             Text("The wait conditions contradict each other and can never be met."), code="wait.contradiction"
         )
 
-    def attempt(current: WaitAttempt) -> list[str]:
+    def nodes_in(roster: Roster, view: ClusterView) -> list[str]:
         """Return the nodes on which the resource has the state. Raises NotYet if a condition is not met."""
-        roster, view = _cluster_with(current, resource)
         nodes = _nodes_in_state(roster, view, find_instances(view, resource), state)
         if (wanted_node and wanted_node not in nodes) or avoided_node in nodes:
             raise NotYet(Text("{resource} runs on {nodes}", resource=resource, nodes=", ".join(nodes)))
         return nodes
+
+    def attempt(current: WaitAttempt) -> list[str]:
+        roster, view = _cluster_with(current, resource)
+        nodes_in(roster, view)  # the scheduler is asked only once the cheaper status fits
+        operations = ROLE_CHANGES if state == "promoted" else STATE_CHANGES
+        return nodes_in(roster, current.settled_view(roster, resource, operations))
 
     what = Text("resource {resource} to reach state {state}", resource=resource, state=state)
     if wanted_node:
@@ -173,7 +181,7 @@ def _nodes_in_state(
     else:
         # Every primitive must be started; of a clone, one instance is enough.
         done = set(map(_primitive, matching)) == set(map(_primitive, instances))
-    if not done:
+    if not (done and instances):
         raise NotYet(", ".join(_describe_instance(roster, instance) for instance in instances))
     return sorted({_name_of(roster, node) for instance in matching for node in instance.nodes})
 
@@ -242,6 +250,10 @@ def _membership_state(attempt: WaitAttempt, machine: str, *, ask_itself: bool) -
             attempt.view(known_cluster)
         return "offline"
     view = attempt.view(roster, seen_by=machine if ask_itself and entry.kind == "member" else "")
+    # A remote node leaves when the resource of the same name stops. One that is offline counts at once,
+    # because the cluster may try to reconnect for minutes.
+    if entry.kind != "member" and entry.name in view.online:
+        view = attempt.settled_view(roster, entry.name, STATE_CHANGES)
     member = next((member for member in view.nodes if member.name == entry.name), None)
     if member is None:
         return "offline"
@@ -276,7 +288,7 @@ def wait_for_idle(lab: LabHandle, *, timeout: float | None = None) -> Waited:
     def attempt(now: WaitAttempt) -> None:
         for roster in now.clusters:
             now.view(roster)  # raises NotYet if the status is out of date
-            if not (roster.reference and is_idle(now.query.engine.node(roster.reference))):
+            if not now.is_idle(roster):
                 raise NotYet(Text("cluster {name} has pending actions", name=roster.name))
 
     _, seconds = repeat(lab, Text("the cluster to become idle"), attempt, timeout)

@@ -21,7 +21,7 @@ from labctl.nodes.cluster import state
 from labctl.nodes.engine.base import Engine, State
 from labctl.nodes.facts import NodeFacts
 from labctl.pacemaker.commands import CRM_MON_SHELL, REPLACE_CONFIGURATION
-from labctl.pacemaker.idle import IDLE
+from labctl.pacemaker.idle import idle_test, live_transition_delay, transition_delay
 from labctl.pacemaker.rollback import ClusterState, Rollback
 from labctl.pacemaker.status import parse_crm_mon
 
@@ -59,7 +59,12 @@ def record(engine: Engine, known: ResolvedLab) -> LabBaseline:
     # status, so the cluster is queried there.
     rosters = rosters_from(known.lab, {name: member.membership for name, member in members.items()})
     reference_nodes = [roster.reference for roster in rosters if roster.reference]
-    states = in_parallel(lambda name: _query_state(engine, name, _idle_wait_command(engine)), reference_nodes)
+
+    def idle_state(name: str) -> ClusterState:
+        await_idle = _idle_wait_command(engine, live_transition_delay(engine.node(name)))
+        return _query_state(engine, name, await_idle)
+
+    states = in_parallel(idle_state, reference_nodes)
     return LabBaseline(power, members, dict(zip(reference_nodes, states, strict=True)))
 
 
@@ -185,14 +190,17 @@ def _roll_back(engine: Engine, name: str, goal: ClusterState) -> None:
 
     def run_until_idle(configuration: str, *commands: Sequence[str]) -> Rollback:
         """Run the commands with the configuration as their input, then wait until the cluster is idle."""
+        # Either configuration may be in effect during these commands.
+        delay = max(transition_delay(side.configuration.properties()) for side in (rollback.now, goal))
+        await_idle = _idle_wait_command(engine, delay)
         lines = []
         for argv in commands:
             # A controller exits if a cleanup deletes a resource from the executor while it is starting it
             # (I_FAIL in do_lrm_rsc_op(), daemons/controld/controld_execd.c).
             if argv[0] == "crm_resource":
-                lines.append(_idle_wait_command(engine))
+                lines.append(await_idle)
             lines.append(f"{shlex.join(argv)} >/dev/null")
-        return run_and_compare("\n".join([*lines, _idle_wait_command(engine)]), configuration)
+        return run_and_compare("\n".join([*lines, await_idle]), configuration)
 
     rollback = run_and_compare()
     # Stop new resources before deleting them, or Pacemaker would ignore their order and timeouts.
@@ -209,9 +217,9 @@ def _roll_back(engine: Engine, name: str, goal: ClusterState) -> None:
     raise _incomplete(difference)
 
 
-def _idle_wait_command(engine: Engine) -> str:
-    """Return a shell command that waits until the cluster is idle."""
-    return f"until {IDLE}; do sleep {scaled(POLL_SECONDS, engine):.2f}; done"
+def _idle_wait_command(engine: Engine, delay: float) -> str:
+    """Return a shell command that waits until a cluster with this transition delay is idle."""
+    return f"until {idle_test(delay)}; do sleep {scaled(POLL_SECONDS, engine):.2f}; done"
 
 
 def _query_state(engine: Engine, name: str, script: str, stdin: str | None = None) -> ClusterState:

@@ -7,14 +7,20 @@ transition-delay. The exact tests therefore ask the scheduler, too.
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+
 from labctl.base.deadline import scaled
 from labctl.base.errors import LabError
 from labctl.base.run import RunResult
+from labctl.pacemaker.cib.configuration import CibConfiguration
+from labctl.pacemaker.cib.elements import xml_or_none
 from labctl.pacemaker.cib.schema import CommandRunner
+from labctl.pacemaker.fencer import seconds
 
 S_IDLE, S_NOT_DC = "S_IDLE", "S_NOT_DC"
 CHEAP_SECONDS, EXACT_SECONDS = 5.0, 15.0
 POLL_SECONDS = 0.4
+QUERY_PROPERTIES = ("cibadmin", "--query", "--scope", "crm_config")
 
 # The state of the DC's controller; fails where no Pacemaker runs.
 _DC_STATE = 'dc=$(crmadmin --quiet --dc_lookup{limit}) && crmadmin --quiet --status "$dc"{limit}'
@@ -30,21 +36,39 @@ NO_ACTIONS = """crm_simulate --live-check --simulate --output-as=xml 2>/dev/null
   /<transition>/, /<.transition>/ { if (/<(rsc|fencing|cluster)_action /) busy = 1 }
   /<revised_cluster_status/ { complete = 1 }
   END { exit !complete ? 1 : busy && !more_than_moves ? 2 : busy }'"""
+# With a placement-strategy, a finished transition can leave a state that the scheduler would rebalance. The
+# controller does not ask it before the next event, so such moves count only if the DC begins them.
+_STRATEGY = '//crm_config/*/nvpair[@name="placement-strategy" and @value!="default"]'
+MAY_REBALANCE = f"[ $? = 2 ] && cibadmin --query --xpath '{_STRATEGY}' >/dev/null 2>&1"
+REBALANCING = 3  # an exit code of AT_REST
+# Succeeds if the cluster is idle, and exits with REBALANCING if only time can tell. The simulation copies the
+# CIB for each action, which takes minutes in a large transition, so it runs only if the DC is idle.
+AT_REST = (
+    f"{DC_IDLE} || exit 1; {NO_ACTIONS} || {{ {MAY_REBALANCE} && exit {REBALANCING}; exit 1; }}; {DC_IDLE}"
+)
 
 
-def _stays_idle(transition_delay: float) -> str:
-    polls = 3 + round(transition_delay / POLL_SECONDS)
+def transition_delay(properties: Mapping[str, str]) -> float:
+    """The seconds for which a controller with these cluster properties waits before a transition."""
+    # The old name counts only without the new one (Pacemaker, daemons/controld/controld_control.c).
+    return seconds(properties.get("transition-delay", properties.get("crmd-transition-delay")))
+
+
+def live_transition_delay(node: CommandRunner) -> float:
+    """The delay of the node's cluster; 0 if no Pacemaker runs there."""
+    answer = node.run(QUERY_PROPERTIES, timeout=EXACT_SECONDS, check=False).stdout
+    configuration = xml_or_none(f"<configuration>{answer}</configuration>")
+    return 0.0 if configuration is None else transition_delay(CibConfiguration(configuration).properties())
+
+
+def _stays_idle(delay: float) -> str:
+    polls = 3 + round(delay / POLL_SECONDS)
     return f"(for _ in $(seq {polls}); do sleep {POLL_SECONDS}; {DC_IDLE} || exit 1; done)"
 
 
-# With a placement-strategy, a finished transition can leave a state that the scheduler would rebalance. The
-# controller does not ask it before the next event, so such moves count only if the DC begins them.
-_STRATEGY, _DELAY = '@name="placement-strategy" and @value!="default"', '@name="transition-delay"'
-_STRATEGY_WITHOUT_DELAY = f"//crm_config[*/nvpair[{_STRATEGY}] and not(*/nvpair[{_DELAY}])]"
-MAY_REBALANCE = f"[ $? = 2 ] && cibadmin --query --xpath '{_STRATEGY_WITHOUT_DELAY}' >/dev/null 2>&1"
-# The simulation copies the CIB for each action, which takes minutes in a large transition, so it runs only
-# if the DC is idle.
-IDLE = f"{DC_IDLE} && {{ {NO_ACTIONS} || {{ {MAY_REBALANCE} && {_stays_idle(0)}; }}; }} && {DC_IDLE}"
+def idle_test(delay: float) -> str:
+    """Exact: shell code that succeeds if a cluster with this transition delay has no action to run."""
+    return f"{{ ({AT_REST}) || {{ [ $? = {REBALANCING} ] && {_stays_idle(delay)}; }}; }}"
 
 
 def controller_state(output: str) -> str:
@@ -66,21 +90,28 @@ def dc_is_busy(node: CommandRunner) -> bool:
     return result.ok and is_busy_state(controller_state(result.stdout), of_dc=True)
 
 
-def dc_stays_idle(node: CommandRunner, transition_delay: float, *, timeout: float) -> bool:
+def dc_stays_idle(node: CommandRunner, delay: float, *, timeout: float) -> bool:
     """Cheap: whether the DC is idle for longer than a change can wait for its transition. Raises LabError."""
-    return node.run(["sh", "-c", _stays_idle(transition_delay)], timeout=timeout, check=False).ok
+    return node.run(["sh", "-c", _stays_idle(delay)], timeout=timeout, check=False).ok
 
 
-def is_idle(node: CommandRunner) -> bool:
-    """Exact: whether the node's cluster has no action to run. Raises LabError."""
-    return node.run(["sh", "-c", IDLE], timeout=EXACT_SECONDS, check=False).ok
+def is_idle(node: CommandRunner, *, longest_delay: float = EXACT_SECONDS) -> bool:
+    """Exact: whether the node's cluster has no action to run. Raises LabError.
+
+    longest_delay: if the answer would take a longer transition delay, the cluster counts as busy.
+    """
+    result = node.run(["sh", "-c", AT_REST], timeout=EXACT_SECONDS, check=False)
+    if result.rc != REBALANCING:
+        return result.ok
+    delay = live_transition_delay(node)
+    return delay <= longest_delay and dc_stays_idle(node, delay, timeout=EXACT_SECONDS + 3 * delay)
 
 
 def wait_until_idle(
     node: CommandRunner, *, timeout_factor: float, timeout: float, first: str = ""
 ) -> RunResult:
     """Exact: poll in the node. first: shell code to run beforehand; {pause} in it is the polling interval."""
-    script = f"{first}\nuntil {IDLE}; do sleep {{pause}}; done\n".replace(
+    script = f"{first}\nuntil {idle_test(live_transition_delay(node))}; do sleep {{pause}}; done\n".replace(
         "{pause}", f"{scaled(0.2, timeout_factor):.1f}"
     )
     return node.run(["bash", "-c", script], timeout=timeout, check=False)

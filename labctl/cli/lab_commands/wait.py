@@ -52,7 +52,10 @@ def resource(
     lab: LabOption = DEFAULT_LAB,
     as_json: JsonOption = False,
 ) -> None:
-    """Wait until a resource is started, and print the nodes that run it."""
+    """Wait until a resource is started, and print the nodes that run it.
+
+    If Pacemaker is about to move, restart or stop the resource, this waits for the outcome.
+    """
     result = open_lab(lab).wait_for_resource(name, state=state, on=on, not_on=not_on, timeout=timeout)
     for node_name in () if as_json else result.nodes:
         console.line(node_name)

@@ -22,8 +22,9 @@ from labctl.pacemaker.cib.elements import parse_xml
 from labctl.pacemaker.cib.status import granted_tickets
 from labctl.pacemaker.commands import REPLACE_CONFIGURATION
 from labctl.pacemaker.corosync_conf import COROSYNC_CONF, parse_corosync_conf
-from labctl.pacemaker.idle import dc_stays_idle
+from labctl.pacemaker.idle import dc_stays_idle, transition_delay
 
+MAX_DELAY_SECONDS = 30.0  # of a transition-delay that `up` waits for
 SECONDS = 120.0
 # This script marks resources as running, so that the stub agent's first probe finds them active
 # (guest/scripts/stub_agent.sh).
@@ -152,7 +153,7 @@ def _await_idle(context: UpContext, node: NodeAccess) -> None:
     This does not use is_idle(), which simulates each action and is too slow for the start of a large CIB.
     """
     # With the property transition-delay, the DC also seems idle for that long before it acts.
-    delay = lab_file_cib.transition_delay(_parse_file(context))
+    delay = min(transition_delay(CibConfiguration(_parse_file(context)).properties()), MAX_DELAY_SECONDS)
     resource_count = context.lab.cib_text.count("<primitive ")
     try:
         wait_until(

@@ -12,12 +12,11 @@ from labctl.labfile.twin.attributes import maintained
 from labctl.labfile.twin.state import stays_transient
 from labctl.nodes.cluster.cib import AWAITING, cluster_properties
 from labctl.pacemaker.cib.configuration import PROPERTIES, CibConfiguration
-from labctl.pacemaker.cib.elements import REMOTE_AGENT, STUB_PROVIDER, ResourceAgent, milliseconds
+from labctl.pacemaker.cib.elements import REMOTE_AGENT, STUB_PROVIDER, ResourceAgent
 from labctl.pacemaker.cib.status import RUNNING_PROMOTED, node_records
 
 # Pacemaker writes these itself (daemons/controld/controld_election.c, do_dc_takeover).
 OF_RUNNING_CLUSTER = ("dc-version", "cluster-infrastructure", "cluster-name", "have-watchdog")
-MAX_DELAY_SECONDS = 30.0
 
 
 def for_lab(element: ET.Element, lab: LabSpec, live: Mapping[str, str]) -> ET.Element:
@@ -169,10 +168,3 @@ def initial_state(cib: ET.Element) -> dict[str, NodeState]:
         transient = [pair for pair in node.attributes if stays_transient(pair.name, maintained_by_stubs)]
         states[name] = NodeState(roles=roles, attributes={pair.name: pair.value for pair in transient})
     return states
-
-
-def transition_delay(cib: ET.Element) -> float:
-    """The seconds for which the controller waits before a transition, up to MAX_DELAY_SECONDS."""
-    properties = CibConfiguration(cib).properties()
-    value = properties.get("transition-delay", properties.get("crmd-transition-delay", ""))
-    return min((milliseconds(value) or 0) / 1000, MAX_DELAY_SECONDS)

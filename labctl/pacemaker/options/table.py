@@ -99,6 +99,7 @@ _PROPERTIES = _section(
         "stonith-timeout": (FENCING_TIMEOUT, "60s"),
         "stonith-watchdog-timeout": (TEXT, "0"),  # a duration, or any negative number
         "transition-delay": (DURATION, "0s"),
+        "crmd-transition-delay": (DURATION, "0s"),  # its old name
     },
     irrelevant={
         # Records of the cluster, its tools, and the agents for SAP HANA, MySQL, Redis and OVN.
@@ -143,7 +144,6 @@ _PROPERTIES = _section(
         "join-integration-timeout": (DURATION, "3min"),
         "crmd-finalization-timeout": (DURATION, "30min"),
         "crmd-integration-timeout": (DURATION, "3min"),
-        "crmd-transition-delay": (DURATION, "0s"),
     },
 )
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
@@ -30,6 +30,10 @@ ONE = rf"""{_ENTER}
 cat >cib || exit
 {_RUN} --xml-file cib --show-scores --save-graph graph --save-output input; {EXIT_IF_BROKEN}
 for part in graph input; do printf '\036'; cat $part 2>/dev/null; done; true
+"""
+# --pending shows an action that is under way, as crm_mon does.
+NEXT = rf"""{_ENTER}
+{LIVE} --pending --save-graph graph; printf '\036'; cat graph
 """
 # Each line of the input is a CIB.
 MANY = rf"""{_ENTER}
@@ -67,6 +71,28 @@ class Transition:
 
     view: ClusterView
     graph: ET.Element
+
+    def operations_on(self, primitives: Collection[str]) -> set[str]:
+        """The operations of these primitives that can run, such as "start"."""
+        return {
+            action.get("operation", "")
+            for action in placement.carry_out(self.graph, lambda *_: True)
+            for primitive in action.iterfind("primitive")
+            if primitive_of(primitive.get("id", "")) in primitives
+        }
+
+
+def next_transition(node: CommandRunner, *, timeout: float) -> Transition:
+    """What a live cluster has yet to do, with its status at the same moment. Raises LabError."""
+    result = node.run(["sh", "-c", NEXT], timeout=timeout, check=False)
+    output, graph = map(xml_or_none, (*result.stdout.split(SEPARATOR), "")[:2])
+    if output is None or graph is None or (view := _view(output)) is None:
+        raise ActionFailed(
+            Text("Pacemaker's scheduler cannot process the CIB."),
+            details=result.stderr.strip()[:2000],
+            code="scheduler.failed",
+        )
+    return Transition(view, graph)
 
 
 def decide(runner: CommandRunner, cib: ET.Element) -> Decision:

@@ -12,7 +12,7 @@ from labctl.base.errors import LabError
 from labctl.base.threads import in_parallel
 from labctl.pacemaker.cib.configuration import CibConfiguration
 from labctl.pacemaker.fencer import seconds
-from labctl.pacemaker.idle import dc_stays_idle
+from labctl.pacemaker.idle import dc_stays_idle, transition_delay
 from labctl.trials.drills.members import Members
 from labctl.trials.drills.trace import TracedView
 
@@ -52,7 +52,7 @@ def idle_delays(cib: CibConfiguration) -> IdleDelays:
         if cib.agent(primitive).type == "ping"
     ]
     return IdleDelays(
-        transition=seconds(cib.properties().get("transition-delay")) + max(dampening, default=0.0),
+        transition=transition_delay(cib.properties()) + max(dampening, default=0.0),
         promotion=min(max(promotion, default=0.0), MAX_DELAY_SECONDS),
         retry=max((timeout for timeout in retry if timeout <= MAX_DELAY_SECONDS), default=0.0),
     )

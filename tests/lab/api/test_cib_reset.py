@@ -10,13 +10,13 @@ import pytest
 from labctl.api.cib_reset import record_baseline, reset_cib
 from labctl.base.errors import LabError
 from labctl.pacemaker.commands import removal_command
-from labctl.pacemaker.idle import IDLE
+from labctl.pacemaker.idle import idle_test
 from tests.rig.cibs import pairs, primitive
 from tests.rig.driver import FQDN
 
 pytestmark = [pytest.mark.usefixtures("image"), pytest.mark.lab(reset="cib"), pytest.mark.minutes(5)]
 
-IDLE_LOOP = f"until {IDLE}; do sleep 0.2; done"
+IDLE_LOOP = f"until {idle_test(0)}; do sleep 0.2; done"
 # The files of running Dummy and Stateful resources.
 STATE_FILES = "find /run -maxdepth 2 '(' -name 'Dummy-*' -o -name 'Stateful-*' ')' -printf '%f\\n'"
 

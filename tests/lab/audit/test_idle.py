@@ -54,7 +54,7 @@ def test_only_actions_that_can_run_count(image, case):
         ({"placement_strategy": "utilization"}, [], True),
         ({"placement_strategy": "balanced"}, [], True),
         ({"placement_strategy": "utilization"}, [primitive("new")], False),
-        ({"placement_strategy": "utilization", "transition_delay": "5s"}, [], False),
+        ({"placement_strategy": "utilization", "transition_delay": "5s"}, [], True),
         ({"placement_strategy": "default"}, [], False),
         ({}, [], False),
     ],

@@ -1,9 +1,13 @@
 """The waits accept only a cluster status that is settled and up to date."""
 
+import json
+
 import pytest
 
 from labctl import Lab
 from labctl.base.run import RunResult
+from labctl.pacemaker.idle import AT_REST
+from labctl.pacemaker.scheduler.decision import NEXT, SEPARATOR
 from tests.fakes import recorded
 from tests.rig.errors import raises_code
 
@@ -20,6 +24,27 @@ def crm_mon(*resources, node2='online="true"', quorum="true"):
       <nodes><node name="node1.example.com" online="true"/><node name="node2.example.com" {node2}/></nodes>
       <resources>{"".join(resources)}</resources></pacemaker-result>"""
     return recorded.answer(crm_mon=xml)
+
+
+def plan(engine, status, *actions, node=""):
+    """Let the scheduler see the status of this crm_mon(), and plan these (operation, primitive)."""
+    xml = json.loads(status.stdout)["commands"]["crm_mon"]["out"]
+    listing = xml[xml.index("<nodes>") : xml.index("</pacemaker-result>")]
+    synapses = "".join(
+        f'<synapse><action_set><rsc_op id="{number}" operation="{operation}"><primitive id="{name}"/>'
+        "</rsc_op></action_set></synapse>"
+        for number, (operation, name) in enumerate(actions)
+    )
+    output = (
+        f"<result><cluster_status>{listing}</cluster_status></result>{SEPARATOR}<graph>{synapses}</graph>"
+    )
+    engine.script(["sh", "-c", NEXT], RunResult((), 0, output, ""), node=node)
+    engine.script(["sh", "-c", AT_REST], RunResult((), int(bool(actions)), "", ""), node=node)
+
+
+def report(engine, status, *actions, node=""):
+    engine.script(recorded.PROBE, status, node=node)
+    plan(engine, status, *actions, node=node)
 
 
 def group(*members, tag="group"):
@@ -46,8 +71,47 @@ REPLICAS = group(
     ],
 )
 def test_a_resource_in_the_expected_state_ends_the_wait(running_lab, status, conditions, nodes):
-    running_lab.script(recorded.PROBE, status)
+    report(running_lab, status)
     assert Lab("x").wait_for_resource("app", timeout=0, **conditions).nodes == nodes
+
+
+@pytest.mark.parametrize(
+    ("resources", "state", "action", "is_settled"),
+    [
+        (resource("app", "node1"), "started", ("stop", "app"), False),
+        (resource("app", "node1"), "started", ("migrate_to", "app"), False),
+        (resource("app", "node1"), "started", ("reload-agent", "app"), False),
+        (resource("app", "node1"), "started", ("monitor", "app"), True),
+        (resource("app", "node1"), "started", ("start", "other"), True),
+        (resource("app"), "stopped", ("start", "app"), False),
+        (group(resource("a", "node1"), resource("b", "node1")), "started", ("stop", "b"), False),
+        (REPLICAS, "started", ("start", "db:2"), False),
+        (REPLICAS, "promoted", ("start", "db:2"), True),
+        (REPLICAS, "promoted", ("demote", "db:1"), False),
+    ],
+)
+def test_only_planned_actions_that_change_the_result_delay_it(
+    running_lab, resources, state, action, is_settled
+):
+    report(running_lab, crm_mon(resources), action)
+    if is_settled:
+        assert Lab("x").wait_for_resource("app", state=state, timeout=0)
+    else:
+        with raises_code("wait.timed_out") as caught:
+            Lab("x").wait_for_resource("app", state=state, timeout=0)
+        assert action[0] in caught.value.details
+
+
+def test_a_move_that_ends_during_an_attempt_is_in_the_result(running_lab):
+    running_lab.script(recorded.PROBE, crm_mon(resource("app", "node1")))
+    plan(running_lab, crm_mon(resource("app", "node2")))
+    assert Lab("x").wait_for_resource("app", timeout=0).node == "node2"
+
+
+def test_a_move_that_the_cluster_does_not_begin_is_not_awaited(running_lab):
+    report(running_lab, crm_mon(resource("app", "node1")), ("stop", "app"), ("start", "app"))
+    running_lab.script(["sh", "-c", AT_REST], RunResult((), 0, "", ""))
+    assert Lab("x").wait_for_resource("app", timeout=0).node == "node1"
 
 
 @pytest.mark.parametrize(
@@ -79,7 +143,7 @@ def test_any_other_state_times_out(running_lab, status, conditions):
     "wait", [lambda lab: lab.wait_for_resource("app", timeout=0), lambda lab: lab.wait_for_quorum(timeout=0)]
 )
 def test_a_status_that_lists_a_powered_off_node_as_online_is_not_accepted(running_lab, wait):
-    running_lab.script(recorded.PROBE, crm_mon(resource("app", "node2")))
+    report(running_lab, crm_mon(resource("app", "node2")))
     assert wait(Lab("x"))
     running_lab.power_off("node2")
     with raises_code("wait.timed_out"):
@@ -88,7 +152,7 @@ def test_a_status_that_lists_a_powered_off_node_as_online_is_not_accepted(runnin
 
 def test_the_partition_with_quorum_is_believed(running_lab):
     running_lab.script(recorded.PROBE, crm_mon(resource("app", "node1"), quorum="false"), node="node1")
-    running_lab.script(recorded.PROBE, crm_mon(resource("app", "node2")), node="node2")
+    report(running_lab, crm_mon(resource("app", "node2")), node="node2")
     assert Lab("x").wait_for_resource("app", timeout=0).node == "node2"
 
 

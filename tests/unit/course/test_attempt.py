@@ -28,6 +28,7 @@ from labctl.guest import scripts
 from labctl.labfile.load import load_lab
 from labctl.nodes.cluster import pcs
 from labctl.nodes.engine.base import State
+from labctl.pacemaker.idle import QUERY_PROPERTIES
 from tests.fakes import recorded
 from tests.fakes.course import FakeLabControl
 from tests.fakes.engine import FakeEngine
@@ -405,11 +406,10 @@ def test_a_step_that_settles_waits_for_the_cluster_after_its_command(
     steps = made(prepare=[{"on": ["node1"], "run": "change it", "settle": True}]).prepare
     run_steps(here, made(), steps)
     ran = [call.arguments[0] for call in engine.calls if call.method == "run"]
-    assert len(ran) == 2
-    assert isinstance(ran[0], tuple)
-    assert ran[0][-1] == "change it"
-    assert isinstance(ran[1], tuple)
-    assert waits(ran[1])
+    command, query, wait = ran
+    assert command[-1] == "change it"
+    assert query == QUERY_PROPERTIES  # for the transition delay, which the command may have changed
+    assert waits(wait)
 
 
 @pytest.mark.parametrize("at", ["command", "wait"])
@@ -421,7 +421,7 @@ def test_a_step_that_does_not_settle_has_failed(here: ExerciseEnv, engine: FakeE
     with pytest.raises(ActionFailed, match=r"failed on node1 \(exit code 124\)") as caught:
         run_steps(here, made(), steps)
     assert "it is still busy" in caught.value.details
-    assert len(engine.called("run")) == (1 if at == "command" else 2), "no wait after a command that failed"
+    assert len(engine.called("run")) == (1 if at == "command" else 3), "no wait after a command that failed"
 
 
 def test_a_snapshot_that_is_not_there_need_not_go(here: ExerciseEnv, host: FakeLabControl) -> None:

@@ -26,7 +26,7 @@ from labctl.labfile.load import load_lab
 from labctl.nodes.cluster.corosync import corosync_conf
 from labctl.nodes.engine.base import ObservedMachine, State
 from labctl.nodes.facts import NodeFacts, TargetFacts
-from labctl.pacemaker.idle import IDLE
+from labctl.pacemaker.idle import AT_REST
 from tests.fakes import recorded
 from tests.fakes.engine import FakeEngine, FakeNode
 
@@ -221,7 +221,7 @@ def forming(recording, *, idle, edit=lambda xml: xml, unconfigured=()):
     engine.script(recorded.PROBE, recorded.answer(conf=conf, crm_mon=xml))
     for name in unconfigured:
         engine.script(recorded.PROBE, recorded.answer(), node=name)
-    engine.script(["sh", "-c", IDLE], RunResult((), int(not idle), "", ""))
+    engine.script(["sh", "-c", AT_REST], RunResult((), int(not idle), "", ""))
     engine.script(["journalctl"], RunResult((), 0, "", ""))
     return SimpleNamespace(
         engine=engine, lab=lab, timeout_factor=1.0, deadline=lambda _: 0.0, say=print, fencing=True
@@ -256,5 +256,5 @@ def test_a_running_transition_is_not_simulated(tmp_path, controller, simulated):
     """With hundreds of pending actions, the simulation takes longer than the transition."""
     tools = {"crmadmin": f"echo {controller}", "crm_simulate": "touch ran; echo '<revised_cluster_status/>'"}
     functions = "".join(f"{name}() {{ {body}; }}; " for name, body in tools.items())
-    is_idle = run(["sh", "-c", functions + IDLE], timeout=60, check=False, cwd=tmp_path).ok
+    is_idle = run(["sh", "-c", functions + AT_REST], timeout=60, check=False, cwd=tmp_path).ok
     assert (is_idle, (tmp_path / "ran").exists()) == (simulated, simulated)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from labctl.base.errors import ActionFailed
-from labctl.base.run import run
+from labctl.base.run import RunResult, run
 from labctl.pacemaker import idle
 from tests.fakes.engine import FakeEngine
 
@@ -18,8 +18,12 @@ MOVE = f'<actions>\n<rsc_action action="move"/>\n</actions>\n{TRANSITION}'
 class ShellNode:
     """states: what the DC reports, one for each query.  transition: what the scheduler would do."""
 
-    def __init__(self, directory, states, transition=""):
+    def __init__(self, directory, states, transition="", **properties):
         self._directory = directory
+        pairs = (f'<nvpair id="{key}" name="{key}" value="{value}"/>' for key, value in properties.items())
+        self.properties = (
+            f'<crm_config><cluster_property_set id="s">{"".join(pairs)}</cluster_property_set></crm_config>'
+        )
         (directory / "states").write_text("".join(f"{state}\n" for state in states))
         (directory / "simulation").write_text(f"{transition}<revised_cluster_status/>\n")
 
@@ -29,6 +33,8 @@ class ShellNode:
             "crm_simulate() { cat simulation; }\n"
             "cibadmin() { [ -e placement-strategy ]; }\n"
         )
+        if argv == idle.QUERY_PROPERTIES:
+            return RunResult(argv, 0, self.properties, "")
         return run([*argv[:2], tools + argv[2]], cwd=self._directory, **options)
 
     @property
@@ -49,6 +55,26 @@ def test_a_rebalancing_counts_only_if_the_dc_may_begin_it(tmp_path):
     assert idle.is_idle(ShellNode(tmp_path, [IDLE] * 5, MOVE))
     assert not idle.is_idle(ShellNode(tmp_path, [IDLE, IDLE, BUSY, IDLE, IDLE], MOVE))
     assert not idle.is_idle(ShellNode(tmp_path, [IDLE] * 5, START))
+
+
+@pytest.mark.parametrize("name", ["transition-delay", "crmd-transition-delay"])
+def test_a_rebalancing_is_awaited_for_the_transition_delay(tmp_path, name):
+    def node(*states):
+        return ShellNode(tmp_path, states, MOVE, **{name: "400ms"})
+
+    (tmp_path / "placement-strategy").touch()
+    assert idle.is_idle(node(*[IDLE] * 5))
+    assert not idle.is_idle(node(*[IDLE] * 4, BUSY))
+    assert not idle.is_idle(node(*[IDLE] * 5), longest_delay=0)
+    delayed = node(*[IDLE] * 4, BUSY, *[IDLE] * 5, "after")
+    assert idle.wait_until_idle(delayed, timeout_factor=0.0, timeout=60).ok
+    assert delayed.unreported == ["after"]
+
+
+def test_the_new_name_of_the_transition_delay_takes_precedence():
+    assert idle.transition_delay({"transition-delay": "0", "crmd-transition-delay": "5s"}) == 0
+    assert idle.transition_delay({"crmd-transition-delay": "1min"}) == 60
+    assert idle.transition_delay({}) == 0
 
 
 def test_the_wait_outlasts_a_transition_for_which_the_scheduler_has_no_more_actions(tmp_path):

@@ -11,7 +11,7 @@ from labctl.diagnose.audit.simulation.controller import SimulatedController
 from labctl.diagnose.audit.simulation.partition import ClusterSide
 from labctl.diagnose.audit.simulation.reasons import cause_without_edit
 from labctl.diagnose.audit.simulation.timing import last_of
-from labctl.pacemaker.fencer import seconds
+from labctl.pacemaker.idle import transition_delay
 from labctl.pacemaker.scheduler.decision import Transition
 from labctl.pacemaker.scheduler.placement import Placement, carry_out
 from labctl.pacemaker.status import ClusterView
@@ -74,7 +74,7 @@ def _carry_out(side: ClusterSide, graph: ET.Element) -> bool:
     controller = SimulatedController(side)
     carry_out(graph, controller.perform)
     end = last_of(side.clock, *controller.end_times.values())
-    delay = seconds(side.cluster.properties.get("transition-delay"))
+    delay = transition_delay(side.cluster.properties)
     # The clock has an earliest, a latest and an expected time. The delay is added to the last two.
     side.clock = end.plus(most=delay, expected=delay)
     return controller.has_changed

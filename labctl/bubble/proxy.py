@@ -14,6 +14,7 @@ import json
 import os
 import socket
 import sys
+from collections.abc import Callable
 from dataclasses import asdict, dataclass
 from ipaddress import IPv4Address, IPv6Address, ip_address, ip_network
 from pathlib import Path
@@ -67,6 +68,18 @@ class RelaySettings:
         return urlsplit(chosen) if chosen else None
 
 
+@dataclass(frozen=True)
+class RelayNetwork:
+    """The network that a relay serves. settings: returns the current ones. new_socket: creates one there."""
+
+    settings: Callable[[], RelaySettings]
+    new_socket: Callable[[], socket.socket]
+
+    @classmethod
+    def of_lab(cls, bubble: Bubble) -> RelayNetwork:
+        return cls(lambda: RelaySettings.load(bubble.root / SETTINGS), lambda: lab_socket(bubble))
+
+
 def configure(paths: LabPaths, bubble: Bubble, settings: RelaySettings, port: int) -> None:
     """Write the settings of the relay that passes the nodes' HTTP requests to the host's proxy.
 
@@ -98,11 +111,11 @@ class RequestRefused(Exception):
     """Ends a request with an error response. Its arguments are the HTTP status and the text."""
 
 
-async def relay(bubble: Bubble, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+async def relay(network: RelayNetwork, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
     """Serve one HTTP proxy request or CONNECT tunnel of a node, and answer a failure with an HTTP error."""
     with contextlib.closing(writer), contextlib.ExitStack() as cleanup:
         try:
-            await _relay(bubble, (reader, writer), cleanup)
+            await _relay(network, (reader, writer), cleanup)
         except RequestRefused as refusal:
             _send_error(writer, *refusal.args)
         except (ValueError, asyncio.LimitOverrunError):
@@ -113,13 +126,13 @@ async def relay(bubble: Bubble, reader: asyncio.StreamReader, writer: asyncio.St
             _send_error(writer, "502 Bad Gateway", f"The connection failed: {type(error).__name__}.")
 
 
-async def _relay(bubble: Bubble, client: Streams, cleanup: contextlib.ExitStack) -> None:
+async def _relay(network: RelayNetwork, client: Streams, cleanup: contextlib.ExitStack) -> None:
     """Read one request, and forward it to the host's proxy or directly to its server.
 
     Raises RequestRefused, and ValueError for a malformed request.
     """
     reader, writer = client
-    settings = RelaySettings.load(bubble.root / SETTINGS)
+    settings = network.settings()
     head = await asyncio.wait_for(reader.readuntil(END_OF_HEAD), TIMEOUT_SECONDS)
     request, *headers = head.decode("latin-1").strip().splitlines() or [""]
     method, target, version = request.split()
@@ -140,7 +153,7 @@ async def _relay(bubble: Bubble, client: Streams, cleanup: contextlib.ExitStack)
         far_reader, far_writer = await asyncio.wait_for(_connect_to_proxy(upstream), TIMEOUT_SECONDS)
         headers += _authorization(upstream)
     else:
-        far_reader, far_writer = await asyncio.wait_for(_connect_directly(bubble, url), TIMEOUT_SECONDS)
+        far_reader, far_writer = await asyncio.wait_for(_connect_directly(network, url), TIMEOUT_SECONDS)
         # A server expects only the path and the query, not the whole URL.
         target = url._replace(scheme="", netloc="").geturl() or "/"
     cleanup.callback(far_writer.close)
@@ -187,14 +200,14 @@ async def _connect_to_proxy(proxy: SplitResult) -> Streams:
     return await asyncio.open_connection(proxy.hostname, port, ssl=context)
 
 
-async def _connect_directly(bubble: Bubble, url: SplitResult) -> Streams:
+async def _connect_directly(network: RelayNetwork, url: SplitResult) -> Streams:
     """Connect to the URL's server from inside the lab's network, which reaches only what the nodes reach."""
     loop = asyncio.get_running_loop()
     port = url.port or DEFAULT_PORTS[url.scheme]
     addresses = await loop.getaddrinfo(url.hostname, port, family=socket.AF_INET, type=socket.SOCK_STREAM)
     socket_address = addresses[0][4]  # the IP address and port of the first result
     with contextlib.ExitStack() as on_failure:
-        connection = on_failure.enter_context(lab_socket(bubble))
+        connection = on_failure.enter_context(network.new_socket())
         connection.setblocking(False)
         await loop.sock_connect(connection, socket_address)
         on_failure.pop_all()  # it is connected, so keep it open
@@ -236,11 +249,12 @@ def _is_within(host: str, networks: list[str]) -> bool:
     return False
 
 
-async def serve(bubble: Bubble, listener: socket.socket) -> None:
-    server = await asyncio.start_server(lambda reader, writer: relay(bubble, reader, writer), sock=listener)
+async def serve(network: RelayNetwork, listener: socket.socket) -> None:
+    server = await asyncio.start_server(lambda reader, writer: relay(network, reader, writer), sock=listener)
     await server.serve_forever()
 
 
 if __name__ == "__main__":
     lab, init, descriptor = sys.argv[1:]
-    asyncio.run(serve(Bubble(lab, os.getppid(), int(init)), socket.socket(fileno=int(descriptor))))
+    lab_network = RelayNetwork.of_lab(Bubble(lab, os.getppid(), int(init)))
+    asyncio.run(serve(lab_network, socket.socket(fileno=int(descriptor))))

@@ -1,14 +1,13 @@
 """Builds cloud-init's NoCloud seed, which gives a cloud image labctl's files at its first boot.
 
 The seed is a CD image with the label cidata (https://docs.cloud-init.io, "NoCloud"). Its user-data, a script,
-unpacks the archive next to it and runs images/vm/prepare/prepare. cloud-init keeps copies of the user-data in
-/var/lib/cloud, so the proxy settings, which may contain a password, are in a file that it does not read.
+unpacks the archive next to it and runs images/vm/prepare/prepare. The proxy settings are in a file of their
+own, because the user-data is part of a prepared disk's identity.
 """
 
 from __future__ import annotations
 
 import io
-import os
 import shlex
 import tarfile
 import tempfile
@@ -23,7 +22,13 @@ from labctl.labfile.family import Family, families, load_family
 
 LABEL = "cidata"
 OUT_SERIAL = "labctl-out"  # the disk that the guest writes its kernel to
-PROXIES = ("http_proxy", "https_proxy", "no_proxy", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY")
+# Like a node, the guest knows only the relay to the host's proxy, which takes one request per connection.
+_PROXIES = """\
+export http_proxy={url} https_proxy={url} no_proxy=localhost,127.0.0.1
+export HTTP_PROXY=$http_proxy HTTPS_PROXY=$https_proxy NO_PROXY=$no_proxy
+export APT_CONFIG=/run/labctl-apt.conf
+echo 'Acquire::http::Pipeline-Depth "0";' >"$APT_CONFIG"
+"""
 # user_data() fills in the placeholders.
 _USER_DATA = """\
 #!/bin/sh
@@ -63,25 +68,17 @@ def user_data(nonce: str, family: str) -> str:
     return _USER_DATA.format(word=word(nonce), label=LABEL, out=OUT_SERIAL, family=shlex.quote(family))
 
 
-def _proxies(environment: Mapping[str, str]) -> str:
-    """Return a shell script that exports the proxy variables of this environment."""
-    names = (name for name in PROXIES if environment.get(name))
-    return "".join(f"export {name}={shlex.quote(environment[name])}\n" for name in names) or "# none\n"
-
-
-def seed(
-    archive: bytes, bundle: bytes, nonce: str, family: str, environment: Mapping[str, str] = os.environ
-) -> bytes:
+def seed(archive: bytes, bundle: bytes, nonce: str, family: str, proxy_url: str = "") -> bytes:
     """Return the CD image (cloud-init's NoCloud seed) that makes a cloud image run labctl's setup script.
 
     archive, bundle: tar archives of labctl's setup files, and of the user-space iSCSI programs.
     nonce: a random string that marks the script's reports on the console.
-    environment: its proxy variables are copied into the seed, so only root may read the result.
+    proxy_url: the guest's HTTP proxy, if any.
     """
     return _cd_image(
         {
             "user-data": user_data(nonce, family).encode(),
-            "proxies": _proxies(environment).encode(),
+            "proxies": (_PROXIES.format(url=shlex.quote(proxy_url)) if proxy_url else "# none\n").encode(),
             "meta-data": f"instance-id: {word(nonce)}\nlocal-hostname: labctl\n".encode(),
             "labctl.tar": archive,
             "iscsi.tar": bundle,

@@ -1,13 +1,14 @@
 """Boots a cloud image once, so that it installs the node software (images/vm/prepare).
 
 QEMU runs without libvirt and with user-mode networking, so it needs no bridge and opens no port on the host.
+The caller keeps that network from the host's 127.0.0.1 (labctl.bubble.cloud_network).
 The guest reports its progress and its result on its serial port, which QEMU writes to a file.
 """
 
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -31,6 +32,11 @@ from labctl.image.watchdog import BuildStalled, watching
 
 MEMORY_MIB = 2048
 CPUS = 2
+# The upper half of the network of slirp4netns, so it hides no further addresses. The gateway stands for
+# QEMU's 127.0.0.1, where the relay to the host's proxy listens.
+GATEWAY, PROXY_PORT = "10.0.2.130", 13128
+NETWORK = f"user,id=way-out,ipv6=off,net=10.0.2.128/25,host={GATEWAY},dns=10.0.2.131,dhcpstart=10.0.2.143"
+RELAY_URL = f"http://{GATEWAY}:{PROXY_PORT}"
 LAST_LINES = 20
 _KEPT_LINES = 400
 _BOOT_OUTPUT_MARKS = ("Linux version", "] ", "Welcome to", "login:")  # printed by the kernel or user space
@@ -127,22 +133,22 @@ def command(program: Path, kind: Kind, work: Work) -> list[str]:
     for name, file, extra_options in (("seed", work.seed, ",readonly=on"), ("out", work.out, "")):
         argv += ["-drive", f"if=none,id={name},format=raw{extra_options},file={option_value(file)}",
                   "-device", f"virtio-blk-pci,drive={name},serial=labctl-{name}"]
-    return [*argv, "-netdev", "user,id=way-out", "-device", "virtio-net-pci,netdev=way-out,romfile="]
+    return [*argv, "-netdev", NETWORK, "-device", "virtio-net-pci,netdev=way-out,romfile="]
 # fmt: on
 
 
-def boot(kind: Kind, work: Work, *, word: str, say: ProgressCallback) -> None:
+def boot(kind: Kind, work: Work, *, word: str, say: ProgressCallback, in_network: Sequence[str]) -> None:
     """Boot the cloud image once, and wait until its setup script has reported success and powered it off.
 
     kind: the accelerator. word: the prefix of the script's progress reports on the serial console. say: gets
-    the guest's output once the script has begun.
+    the guest's output once the script has begun. in_network: the argv prefix that gives QEMU its network.
     Raises HostLacks if this accelerator does not work, BadFile if the image is unsupported, ActionFailed,
     TimedOut.
     """
     timeouts, console = LIMITS[kind], Console(word)
     qemu_log = work.serial.with_suffix(".qemu")
     work.serial.write_text("")
-    argv = command(emulator(), kind, work)
+    argv = [*in_network, *command(emulator(), kind, work)]
     began = time.monotonic()
     process = spawn(argv, log_file=qemu_log)
     try:

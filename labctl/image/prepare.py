@@ -6,11 +6,13 @@ import contextlib
 import secrets
 import shlex
 import shutil
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from labctl.base import paths
 from labctl.base.errors import HostLacks, LabError, UsageError, summary
 from labctl.base.text import ProgressCallback, Text
+from labctl.host.proxy import host_proxy
 from labctl.image import cloud, first_boot
 from labctl.image.bundle import bundle_archive, bundle_tag, get_bundle
 from labctl.image.cloud import Work
@@ -23,9 +25,13 @@ from labctl.labfile.family import sources
 
 # This file is in the directory of prepared disks. It is hidden, so the removal of unused disks skips it.
 FAILED_CONSOLE = ".failed-console.log"
+# Returns the argv prefix that gives the first boot its network (labctl.bubble.cloud_network.command).
+NetworkPrefix = Callable[[], Sequence[str]]
 
 
-def prepared(path: Path, family: str, *, store: ImageStore, say: ProgressCallback) -> VmImage:
+def prepared(
+    path: Path, family: str, *, store: ImageStore, say: ProgressCallback, network: NetworkPrefix
+) -> VmImage:
     """Return the VM base disk for this cloud image. If it is not cached, it is made by booting the image.
 
     family: the requested family, or "auto".
@@ -40,13 +46,22 @@ def prepared(path: Path, family: str, *, store: ImageStore, say: ProgressCallbac
         with store.locked(say):
             disk = cloud.find(disk_id, cloud_image.path)  # the lock's previous holder may have made it
             if disk is None:
-                disk = _prepare(disk_id, cloud_image, guest_files, family, store=store, say=say)
+                disk = _prepare(
+                    disk_id, cloud_image, guest_files, family, store=store, say=say, in_network=network()
+                )
     require_family(disk.family, family, cloud_image.path)
     return disk
 
 
 def _prepare(
-    name: str, file: CloudFile, archive: bytes, family: str, *, store: ImageStore, say: ProgressCallback
+    name: str,
+    file: CloudFile,
+    archive: bytes,
+    family: str,
+    *,
+    store: ImageStore,
+    say: ProgressCallback,
+    in_network: Sequence[str],
 ) -> VmImage:
     """Boot the cloud image to make the VM base disk with the id `name`, and remove unused base disks.
 
@@ -54,7 +69,7 @@ def _prepare(
     """
     say(Text("preparing {file}: booting it once to install the lab's packages", file=file.path.name))
     with staged(store, say) as on_line:
-        work = _booted(name, file, archive, family, store=store, say=on_line)
+        work = _booted(name, file, archive, family, store=store, say=on_line, in_network=in_network)
     try:
         disk = cloud.finish(work, name, file.path)
     except BaseException:
@@ -80,7 +95,14 @@ def require_family(found: str, wanted: str, path: Path) -> None:
 
 
 def _booted(
-    name: str, file: CloudFile, archive: bytes, family: str, *, store: ImageStore, say: ProgressCallback
+    name: str,
+    file: CloudFile,
+    archive: bytes,
+    family: str,
+    *,
+    store: ImageStore,
+    say: ProgressCallback,
+    in_network: Sequence[str],
 ) -> Work:
     """Boot a copy of the cloud image once to install the node software, and return its working directory.
 
@@ -89,17 +111,17 @@ def _booted(
     """
     # The user-space iSCSI target and initiator, as another tar archive.
     bundle = bundle_archive(store, get_bundle(store, family, say))
+    proxy_url = first_boot.RELAY_URL if host_proxy() else ""
     failure: LabError | None = None
     for kind in first_boot.kinds():
         # The guest puts this in its progress reports, to tell them from other console output.
         nonce = secrets.token_hex(8)
         work = cloud.begin(name, file)
         try:
-            work.seed.touch(mode=0o600)  # it may hold a proxy's password
-            work.seed.write_bytes(seed(archive, bundle, nonce, family))
+            work.seed.write_bytes(seed(archive, bundle, nonce, family, proxy_url))
             if kind == "tcg":
                 say(Text("the VM uses software emulation, so this will be slow"))
-            first_boot.boot(kind, work, word=word(nonce), say=say)
+            first_boot.boot(kind, work, word=word(nonce), say=say, in_network=in_network)
         except HostLacks as error:
             _discard_failed_work(work)
             say(summary(error))

@@ -92,10 +92,17 @@ def resolve(
         with progress.during(Text("machines")):
             vms.require_host(lab, hypervisor)
             if request.options.vm_image:
+                from labctl.bubble import cloud_network
                 from labctl.image.prepare import prepared
 
                 # The user's cloud image becomes the base disk, and determines the distribution (family).
-                base_disk = prepared(request.options.vm_image, lab.family, store=store, say=progress.say)
+                base_disk = prepared(
+                    request.options.vm_image,
+                    lab.family,
+                    store=store,
+                    say=progress.say,
+                    network=cloud_network.command,
+                )
                 lab = settled(lab, base_disk.family, lab.storage.driver)
     images = NodeImages(asked.images, store, progress)
     image = kept_image(asked, store) or images.of_lab(lab)  # an existing lab keeps its image

@@ -132,11 +132,18 @@ class Selection:
         """
         families, vm_image = self._families(), ""
         if self._request.options.vm_image and not self._request.dry_run:
+            from labctl.bubble import cloud_network
             from labctl.image.prepare import prepared
 
             with self._progress.during(Text("machines")):
                 say = self._progress.say
-                base = prepared(self._request.options.vm_image, self._lab.family, store=self._store, say=say)
+                base = prepared(
+                    self._request.options.vm_image,
+                    self._lab.family,
+                    store=self._store,
+                    say=say,
+                    network=cloud_network.command,
+                )
             families, vm_image = [base.family], base.id
         self._images = {family: find_image(family, store=self._store) for family in families}
         found = [

@@ -132,7 +132,7 @@ def files_of(image: bytes) -> dict[str, bytes]:
 
 
 def test_the_seed_is_cloud_inits(tmp_path: Path) -> None:
-    files = files_of(seed(b"archive", b"bundle", "f00", "auto", {}))
+    files = files_of(seed(b"archive", b"bundle", "f00", "auto"))
     assert files["labctl.tar"] == b"archive"
     assert files["iscsi.tar"] == b"bundle"
     assert files["meta-data"].startswith(b"instance-id: labctl-prepare-f00\n")
@@ -142,16 +142,15 @@ def test_the_seed_is_cloud_inits(tmp_path: Path) -> None:
     assert run(["sh", "-n", script], timeout=20).ok
 
 
-def test_the_guest_uses_the_hosts_proxy_but_cloud_init_gets_no_password(tmp_path: Path) -> None:
-    proxy = "http://kim:s3cret'$@proxy.test:1"
-    files = files_of(seed(b"", b"", "f00", "debian", {"http_proxy": proxy, "HOME": "/x", "no_proxy": ""}))
-    assert [name for name, content in files.items() if b"s3cret" in content] == ["proxies"]
-    (tmp_path / "proxies").write_bytes(files["proxies"])
+@pytest.mark.parametrize("url", ["", first_boot.RELAY_URL])
+def test_the_guest_gets_only_the_relay_to_the_hosts_proxy(url, tmp_path: Path, monkeypatch) -> None:
+    monkeypatch.setenv("http_proxy", "http://kim:s3cret@proxy.test:1")
+    files = files_of(seed(b"", b"", "f00", "debian", url))
+    assert [name for name, content in files.items() if b"s3cret" in content] == []
+    (tmp_path / "proxies").write_bytes(files["proxies"].replace(b"/run", bytes(tmp_path)))
     [reading] = [line for line in files["user-data"].decode().splitlines() if "/proxies" in line]
-    exported = run(["env", "-i", f"seed={tmp_path}", "sh", "-c", f"{reading}; env"], timeout=20).stdout
-    assert [line for line in exported.splitlines() if "_proxy" in line or "HOME" in line] == [
-        f"http_proxy={proxy}"
-    ]
+    script = f'{reading}; echo "$http_proxy $https_proxy"'
+    assert run(["env", "-i", f"seed={tmp_path}", "sh", "-c", script], timeout=20).stdout == f"{url} {url}\n"
 
 
 def test_the_script_names_the_disk_for_the_results_and_the_family() -> None:
@@ -376,7 +375,9 @@ def test_a_preparation_that_cannot_be_finished_leaves_only_its_console(
     monkeypatch.setattr(prepare, "_booted", lambda *_, **__: work)
     monkeypatch.setattr(ImageStore, "locked", lambda *_: nullcontext())
     with raises_code("cloud_image.prepare_failed", CommandFailed, naming="no kernel"):
-        prepare.prepared(PATH, "auto", store=ImageStore(tmp_path / "images"), say=lambda _: None)
+        prepare.prepared(
+            PATH, "auto", store=ImageStore(tmp_path / "images"), say=lambda _: None, network=list
+        )
     assert [path.name for path in cloud.folder().iterdir()] == [prepare.FAILED_CONSOLE]
 
 

@@ -34,6 +34,7 @@ from labctl.bubble.hardware import PowerHardware
 from labctl.bubble.listeners import fitting
 from labctl.bubble.power import BmcPower, PowerSupply
 from labctl.bubble.resets import ResetTracer
+from labctl.bubble.root import SYSTEM_BUS
 from labctl.bubble.settings import BubbleForward, BubbleSettings
 from labctl.bubble.write_saver import WriteSaver
 from labctl.guest.initiator.loop_devices import detach_orphans
@@ -95,6 +96,13 @@ def main() -> int:
     if settings.bmcs:
         threading.Thread(target=serve_bmcs, args=(paths, settings, power_supply, stop), daemon=True).start()
     threading.Thread(target=fault_server.watch, args=(stop,), daemon=True).start()  # heals expired faults
+    if has_vms and SYSTEM_BUS.exists():
+        from labctl.bubble import host_sleep
+
+        pause = host_sleep.SleepPause(paths, engine, settings.machines, SYSTEM_BUS.parent)
+        threading.Thread(
+            target=host_sleep.watch, args=(paths.lab, pause, SYSTEM_BUS, stop), daemon=True
+        ).start()
     # The sockets of `labctl power` and `labctl fault` must listen before ready.json is written.
     switch.serve(paths.power, power_supply)
     fault_server.serve()

@@ -21,6 +21,9 @@ from labctl.host import own_root, shared_paths
 LIBVIRT_ACCOUNTS = ("libvirt-qemu",)  # Debian's; in other families they come with QEMU
 LIBVIRT_FOLDERS = ("etc/libvirt", "var/lib/libvirt", "var/cache/libvirt", "var/log/libvirt")
 DEVICES = ("null", "zero", "full", "random", "urandom", "tty", "fuse", "net/tun")
+HOST_SYSTEM_BUS = Path("/run/dbus/system_bus_socket")
+# The same socket in the bubble. At its usual path, libvirtd and podman would use the host's systemd.
+SYSTEM_BUS = Path("/run/labctl-system-bus")
 
 
 class BubbleRoot:
@@ -33,10 +36,15 @@ class BubbleRoot:
         resolv_conf = Path("/etc/resolv.conf").resolve()
         # settings.seen is the socket directory of a libvirtd outside the lab, if the VMs run in one.
         needed = [settings.root, settings.seen, *settings.host_paths, *code.host_paths()]
+        system_bus = _clone_system_bus() if settings.machines else None  # for labctl.bubble.host_sleep
         self._mounted = {mounted.path: mounted for mounted in own_root.enter(needed)}
         for mount_point, source in settings.fixed_paths.items():
             Path(mount_point).mkdir(parents=True)
             syscalls.bind(source, mount_point)
+        if system_bus is not None:
+            SYSTEM_BUS.touch()
+            syscalls.attach_mounts(system_bus, str(SYSTEM_BUS))
+            os.close(system_bus)
         _create_dev(devices)
         _set_resolver(resolv_conf, f"nameserver {RESOLVER}\n" if settings.outside else "# no outside\n")
         self._mounting = threading.Lock()
@@ -84,6 +92,17 @@ class BubbleRoot:
         syscalls.unshare(syscalls.CLONE_FS)
         syscalls.setns(f"/proc/self/fd/{self.host_namespace}", syscalls.CLONE_NEWNS)
         return own_root.open_paths(paths)
+
+
+def _clone_system_bus() -> int | None:
+    """Return an unattached mount of the host's D-Bus socket; None if the host has none."""
+    if not HOST_SYSTEM_BUS.is_socket():
+        return None
+    original = os.open(HOST_SYSTEM_BUS, os.O_PATH)
+    try:
+        return syscalls.clone_mounts(original)
+    finally:
+        os.close(original)
 
 
 def _host_devices(names: Sequence[str]) -> Iterator[tuple[Path, os.stat_result]]:

@@ -23,7 +23,7 @@ from labctl.base.text import Joined, ProgressCallback, Text
 
 TABLE = Path(__file__).with_name("packages.txt")
 MANAGERS = ("apt", "dnf", "zypper", "pacman")
-TEST_TOOL_GROUPS = ("git", "pasta", "upgrade", "faketime", "sudo", "strace", "rsync", "acl")
+TEST_TOOL_GROUPS = ("git", "pasta", "upgrade", "faketime", "sudo", "strace", "rsync", "acl", "dbus")
 GROUPS = ("up", "debian", "vm", "binding", "iscsi", "incus", "test", "browser", *TEST_TOOL_GROUPS)
 APT_LISTS = Path("/var/lib/apt/lists")
 # podman's helpers are not on PATH, and a user's PATH may lack the sbin directories.

@@ -9,24 +9,21 @@ from __future__ import annotations
 import contextlib
 import json
 import shutil
-import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from labctl.base.deadline import Deadline
-from labctl.base.errors import LabError, TimedOut
+from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
 from labctl.base.text import ProgressCallback, Text
 from labctl.base.threads import in_parallel
-from labctl.base.wait import wait_until
 from labctl.lab.engine import engine_of
 from labctl.lab.snapshots import copying
 from labctl.labfile.model import LabSpec
 from labctl.nodes.engine.base import Engine, State
 from labctl.nodes.engine.libvirt import LibvirtEngine
+from labctl.nodes.engine.wall_clock import set_wall_clock
 
 MEMORY = "memory"  # directory in a snapshot, with one file per running VM
-CLOCK_SECONDS = 20.0
 
 
 @contextlib.contextmanager
@@ -107,37 +104,7 @@ def wake(engine: Engine, folder: Path, say: ProgressCallback) -> None:
         in_parallel(engine.power_off, names)
         return
     in_parallel(engine.thaw, names)  # engine.wake() has left them paused
-    in_parallel(lambda name: _set_clock(engine, name, say), names)
-
-
-def _set_clock(engine: Engine, name: str, say: ProgressCallback) -> None:
-    """Set a resumed VM's clock to the host's time, and report it if that fails.
-
-    This retries, because a VM is slow just after it has resumed, and libvirt waits only five seconds for the
-    guest agent's first answer, whatever the command's timeout is (QEMU_AGENT_WAIT_TIME in
-    src/qemu/qemu_agent.c).
-    """
-    reason = ""
-
-    def is_set() -> bool:
-        """Try once to set the VM's clock. On failure, keep the error's message in `reason`."""
-        nonlocal reason
-        try:
-            engine.node(name).run(["date", "--set", f"@{time.time():.3f}"], timeout=CLOCK_SECONDS)
-        except LabError as error:
-            reason = error.message
-            return False
-        return True
-
-    try:
-        wait_until(
-            Text("{program} to exit", program="date"),
-            is_set,
-            timeout=Deadline(CLOCK_SECONDS, engine),
-            every=1,
-        )
-    except TimedOut:
-        say(Text("{node}: could not set the clock: {refused}", node=name, refused=reason))
+    in_parallel(lambda name: set_wall_clock(engine, name, say), names)
 
 
 def size(folder: Path) -> int:

@@ -230,7 +230,7 @@ def test_a_snapshot_holds_memory_and_machines_go_on_from_there(vm: Driver) -> No
     vm.snapshot("create", "held")
     vm.on("node1", "rm", "/run/held", "/root/held")
     vm.engine.power_off("node2")
-    vm.snapshot("restore", "held")
+    vm.snapshot("restore", "held", "--no-save")
     assert vm.on("node1", "cat", "/run/held", "/root/held").stdout == "memory\ndisk\n"
     assert outputs(vm, *BOOT_ID) == boots
     assert abs(int(vm.on("node2", "date", "+%s").stdout) - time.time()) < UP_SECONDS / 10
@@ -245,7 +245,7 @@ def test_memory_that_libvirt_refuses_is_a_boot(vm: Driver) -> None:
     file = vm.paths.snapshots / "held" / "memory" / "node1"
     with file.open("r+b") as held:
         held.write(bytes(4096))  # libvirt's header of it
-    told = vm.snapshot("restore", "held")
+    told = vm.snapshot("restore", "held", "--no-save")
     assert "booting them instead" in told.stderr
     assert set(outputs(vm, *BOOT_ID).values()).isdisjoint(boots.values())
     assert vm.on("node1", "cat", "/root/held").stdout == "disk\n"

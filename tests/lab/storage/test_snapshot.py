@@ -22,7 +22,7 @@ from labctl.nodes.engine.base import State
 from tests.rig.driver import ALL, ROOT, TIMEOUT, Begun, Driver, refused
 from tests.rig.errors import raises_code
 
-pytestmark = pytest.mark.minutes(5)
+pytestmark = pytest.mark.minutes(6)
 
 NAME = "t-snap"
 BASE = "base"

@@ -19,7 +19,7 @@ from tests.rig.machines import (
 )
 from tests.rig.small_course import BLOCK, IS_BLOCKED, UNBLOCK
 
-pytestmark = [pytest.mark.needs("vm"), pytest.mark.alone, pytest.mark.minutes(17), pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.needs("vm"), pytest.mark.alone, pytest.mark.minutes(20), pytest.mark.timeout(3600)]
 
 NODES = ["node1", "node2"]
 BOOT_ID = ("cat", "/proc/sys/kernel/random/boot_id")
@@ -74,10 +74,16 @@ def test_a_snapshot_without_space_for_the_memory_keeps_the_disks(vm, monkeypatch
     vm.on("node1", "sh", "-c", "echo kept >/root/unsynced")
     Lab(vm.name).create_snapshot("disks")
     assert outputs(vm, *BOOT_ID) == boots
-    vm.on("node1", "rm", "/root/unsynced")
+    vm.on("node1", "sh", "-c", "echo later >/root/unsynced")
     vm.snapshot("restore", "disks")
     assert set(outputs(vm, *BOOT_ID).values()).isdisjoint(boots.values())
     assert vm.on("node1", "cat", "/root/unsynced").stdout == "kept\n"
+
+
+@pytest.mark.builds_on("test_a_snapshot_without_space_for_the_memory_keeps_the_disks")
+def test_the_state_that_a_restore_has_replaced_has_the_unsynced_writes(vm):
+    vm.snapshot("restore", "before-restore-1", "--no-save")
+    assert vm.on("node1", "cat", "/root/unsynced").stdout == "later\n"
 
 
 def test_gfs2_survives_a_fencing_by_fence_scsi(vm):

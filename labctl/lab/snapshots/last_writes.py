@@ -5,12 +5,16 @@ from __future__ import annotations
 import contextlib
 import logging
 from collections.abc import Callable, Iterator
+from concurrent import futures
 
 from labctl.base.deadline import Deadline
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
 from labctl.base.text import ProgressCallback, Text
 from labctl.base.threads import ThreadPool
+from labctl.bubble.faults import client
+from labctl.bubble.faults.operating_system import FullDisk
+from labctl.bubble.faults.record import active
 from labctl.lab import resolved
 from labctl.lab.engine import engine_of
 from labctl.lab.flush import flush_caches, sync_vms
@@ -41,14 +45,16 @@ def flushing(
             helper.submit(sync_vms, engine, vms.names(lab_record.lab), log.info)
             flush_caches(engine, lab_record.lab, log.info)
 
-    with ThreadPool(1) as pool:
+    with ThreadPool(2) as pool:
         flushed = pool.submit(flush)
 
         def wait() -> None:
             if not flushed.done():
                 say(Text("waiting for the nodes to write their cached data"))
+            healed = pool.submit(_heal_full_disks, paths)  # only now is it certain that the lab is replaced
             try:
-                flushed.result(Deadline(FLUSH_SECONDS, lab_record).remaining)
+                futures.wait([flushed, healed], Deadline(FLUSH_SECONDS, lab_record).remaining)
+                flushed.result(0)
             except (TimeoutError, LabError, OSError) as error:
                 log.info("cannot flush the lab: %r", error)
                 say(Text("the lab does not respond, so it is saved as after a power loss"))
@@ -58,3 +64,9 @@ def flushing(
             yield wait
         finally:
             pool.cancel()
+
+
+def _heal_full_disks(paths: LabPaths) -> None:
+    """Heal the faults that have filled a node's disk. A snapshot has their files, but not their records."""
+    if ids := [injected.id for injected in active(paths) if injected.fault.kind == FullDisk.name]:
+        client.heal(paths, ids)

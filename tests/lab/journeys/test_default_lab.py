@@ -209,7 +209,7 @@ def test_faults(user):
 
 
 def test_snapshots(user):
-    create, listing, restore, delete = (
+    create, listing, restore, delete, restore_fresh = (
         re.sub(r"[][]| …", "", command).replace("NAME", "before").replace("TEXT", "'a note'")
         for command in page("how-to/snapshots.md").commands()
     )
@@ -224,6 +224,10 @@ def test_snapshots(user):
     assert user("./lab exec node1 -- cat /root/note") == "saved"
     assert user("./lab exec node2 -- head -c 5 /dev/sdc") == "saved"
     assert "later" not in [resource["id"] for resource in user.json("./lab status")["cluster"]["resources"]]
+
+    saved = user.json(restore_fresh)["saved"]
+    user(f"./lab snapshot restore {saved}")
+    assert user("./lab exec node1 -- cat /root/note") == "saved"
 
     user(delete)
     refused(user.run(restore, code=USAGE), USAGE, error="snapshot.not_found")

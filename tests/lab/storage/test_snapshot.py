@@ -106,19 +106,18 @@ def test_a_lab_that_is_broken_in_every_way(kept: Driver) -> None:
     kept.snapshot("delete", saved)
 
 
-@pytest.mark.parametrize("fault", [(), ("stall-disk", "node2"), ("freeze", "node2")], ids=" ".join)
-def test_the_replaced_state_has_the_unsynced_writes(kept: Driver, fault: tuple[str, ...]) -> None:
+@pytest.mark.parametrize("fault", ["full-disk", "stall-disk", "freeze"])
+def test_the_replaced_state_has_the_unsynced_writes_but_not_the_fault(kept: Driver, fault: str) -> None:
     mount = "mkdir -p /shared && mount /dev/sdc /shared"
     kept.on("node1", "sh", "-ec", f"mkfs.ext4 -qF /dev/sdc; {mount}; echo shared >/shared/work")
     kept.on("node2", "sh", "-c", "echo local >/root/work")
-    if fault:
-        Lab(NAME).inject_fault(*fault)
+    Lab(NAME).inject_fault(fault, "node2")
     saved = restore(kept, BASE)
     assert not kept.on("node2", "test", "-e", "/root/work", check=False).ok
     assert json.loads(kept.snapshot("restore", saved, "--no-save", "--json").stdout)["quorate"]
     assert kept.on("node1", "sh", "-ec", f"{mount}; cat /shared/work; umount /shared").stdout == "shared\n"
     assert kept.on("node2", "cat", "/root/work").stdout == "local\n"
-    kept.on("node2", "rm", "/root/work")
+    kept.on("node2", "sh", "-ec", "rm /root/work; fallocate --length 100M /root/space; rm /root/space")
     kept.await_online(*ALL)
     kept.snapshot("delete", saved)
     assert kept.snapshots() == [BASE]

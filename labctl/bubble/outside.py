@@ -40,6 +40,9 @@ PASTA = (
     "--no-map-gw", "-t", "none", "-u", "none", "-T", "none", "-U", "none",
     # As its default user, nobody, it may not enter a namespace that belongs to root.
     "--runas", "0", "--netns", NETNS,
+    # Otherwise it watches the directory of NETNS, which AppArmor's profile does not let it open. Every
+    # version with --netns has this option (conf.c of passt). pasta ends with the bubble's PID namespace.
+    "--no-netns-quit",
 )  # fmt: skip
 SELINUX_ENFORCE = Path("/sys/fs/selinux/enforce")
 # SELinux runs the packaged file as pasta_t, which is made for rootless containers: it has sys_admin only in

@@ -123,6 +123,8 @@ try:
     answered = names.recv(512)[:4].hex()
 except OSError as error:
     answered = str(error)
+# AppArmor's profile for pasta does not let it watch the directory of the namespace's file.
+assert not [fd for fd in Path("/proc").glob("[0-9]*/fd/*") if fd.resolve().name == "anon_inode:inotify"]
 print(json.dumps([*looked, answered]))
 """
 
@@ -160,3 +162,5 @@ def test_a_lab_reaches_what_the_host_reaches_but_not_the_hosts_own(
                  env={"PYTHONPATH": str(Path(__file__).parents[3])})  # fmt: skip
     assert result.ok, result.describe() + (tmp_path / "log/outside.log").read_text()
     assert json.loads(result.stdout) == ["world", "", "", "00078180"]
+    writers = run(["find", "/proc", "-maxdepth", "3", "-lname", f"{tmp_path}/log/*"], timeout=60, check=False)
+    assert writers.stdout == "", "the program has outlived the bubble"

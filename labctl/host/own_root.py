@@ -27,6 +27,7 @@ VARIABLES = ("PATH", "HOME", "LD_LIBRARY_PATH", "LC_ALL", "LANGUAGE", "LABCTL_")
 INSTALLED = ("lib", "lib64", "libexec", "share", "etc")  # beside a program's directory
 # Variables that are meant for a lab file, and may be secrets. labctl.base.callers would be slow to import.
 PASSED_PREFIX = "LABCTL_CALLER_"
+SELINUX_LABEL = "security.selinux"  # an extended attribute, see xattr(7)
 MAX_LINKS = 40  # as in path_resolution(7)
 
 
@@ -39,6 +40,7 @@ class HostPath:
 
     def __init__(self, path: str) -> None:
         self._links, self.path = _follow_links(path)
+        self._link_labels = {link: _label_of(link) for link, _ in self._links}
         self._original = os.open(self.path, os.O_PATH)
         self._tree = syscalls.clone_mounts(self._original)
 
@@ -48,6 +50,7 @@ class HostPath:
             if not os.path.lexists(link):
                 os.makedirs(os.path.dirname(link), exist_ok=True)
                 os.symlink(target, link)
+                _set_label(link, self._link_labels[link])
         original = os.fstat(self._original)
         with contextlib.suppress(FileNotFoundError):
             if os.path.samestat(os.stat(self.path), original):
@@ -85,6 +88,24 @@ def _follow_links(path: str) -> tuple[list[tuple[str, str]], str]:
     return links, real
 
 
+def _label_of(path: str) -> bytes:
+    """Return the SELinux label of a directory or of a link itself; empty on a host without SELinux."""
+    with contextlib.suppress(OSError):
+        return os.getxattr(path, SELINUX_LABEL, follow_symlinks=False)
+    return b""
+
+
+def _set_label(path: str, label: bytes) -> None:
+    """Give a part of the new root the label that it has on the host.
+
+    What a user creates on a tmpfs is user_tmp_t (userdom_manage_tmp_role in Fedora's policy). A confined
+    program, such as the nft that netavark starts, could neither search such a root nor follow its /lib64.
+    """
+    if label:
+        with contextlib.suppress(OSError):  # a policy may refuse it, and unconfined programs need no label
+            os.setxattr(path, SELINUX_LABEL, label, follow_symlinks=False)
+
+
 def open_paths(paths: Iterable[str]) -> list[HostPath]:
     """Open those of these paths that exist and can be shared, each directory before its content."""
     opened = [HostPath(path) for path in dict.fromkeys(paths) if _can_share(path)]
@@ -116,6 +137,7 @@ def enter(paths: Iterable[str], *, devices: HostPath | None = None) -> list[Host
     devices: the host's /dev. Without it, /dev has no devices.
     """
     system, registry_settings, listed = map(open_paths, (SYSTEM, _registry_settings(), paths))
+    root_label = _label_of("/")
     syscalls.unshare(syscalls.CLONE_NEWNS)
     syscalls.replace_root()
     umask = os.umask(0)
@@ -131,6 +153,7 @@ def enter(paths: Iterable[str], *, devices: HostPath | None = None) -> list[Host
     for directory in filter(os.path.isdir, PODMAN_SETTINGS):
         syscalls.mount(directory, file_system="tmpfs", options="mode=0755")
     mounted += mount_all([*listed, *registry_settings])
+    _set_label("/", root_label)  # last, or /run, /tmp and /dev would derive their labels from it
     os.umask(umask)
     return mounted
 

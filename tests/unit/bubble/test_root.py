@@ -1,6 +1,8 @@
 """What the root directories of the bubble and of the image store have of the host, and what they lack."""
 
 import os
+import sys
+from pathlib import Path
 
 import pytest
 
@@ -138,3 +140,29 @@ def test_the_callers_variables_for_a_lab_file_do_not_reach_the_image_store(tmp_p
     variables = in_store(tmp_path, "env", **{f"{PASSED_PREFIX}WORD": "s3cret", "LABCTL_WORD": "kept"})
     assert "LABCTL_WORD=kept" in variables
     assert "s3cret" not in variables
+
+
+# A copy of the host's root directory. Without SELinux, the kernel stores labels as any other attribute.
+WITH_LABELS = """
+mount -t tmpfs host /mnt && cd /mnt && mkdir old
+for entry in /*; do
+    if [ -L "$entry" ]; then cp -Pf "$entry" .
+    elif [ -d "$entry" ] && [ "$entry" != /mnt ]; then mkdir ".$entry" && mount --rbind "$entry" ".$entry"; fi
+done
+"$PYTHON" -c 'import os
+for path, kind in {".": b"root_t", "lib": b"lib_t"}.items():
+    os.setxattr(path, "security.selinux", b"system_u:object_r:%s:s0\\0" % kind, follow_symlinks=False)'
+pivot_root . old
+"""
+SHOW_LABELS = """"$PYTHON" -c 'import os
+for path in ("/", "/lib"):
+    names = [name for name in os.listxattr(path, follow_symlinks=False) if name == "security.selinux"]
+    print([os.getxattr(path, name, follow_symlinks=False).split(b":")[2] for name in names])'
+"""
+
+
+@pytest.mark.skipif(not Path("/lib").is_symlink(), reason="this host's /lib is not a link")
+def test_the_root_and_its_links_have_the_selinux_labels_of_the_hosts(tmp_path):
+    assert in_bubble_root(tmp_path, SHOW_LABELS, host=WITH_LABELS) == "[b'root_t']\n[b'lib_t']\n"
+    of_this_host = run(["sh", "-c", SHOW_LABELS], timeout=60, env={"PYTHON": sys.executable}).stdout
+    assert in_bubble_root(tmp_path, SHOW_LABELS) == of_this_host

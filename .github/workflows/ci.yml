@@ -170,7 +170,7 @@ jobs:
       matrix:
         include:
           - {image: "debian:13"}
-          - {image: "ubuntu:24.04"} # with its own podman; GitHub's runner has a newer one
+          - {image: "ubuntu:24.04"}
           - {image: "fedora:latest", install: dnf -y install}
           - {image: "almalinux:9", install: dnf -y install}
           - {image: "almalinux:10", install: dnf -y install}

@@ -91,8 +91,8 @@ use_conda_podman() {
         && as_root ln -s "$(conda_prefix podman "$wanted_podman")/bin/podman" /usr/local/bin/
 }
 
-# In the user land, and only in this run's mounts: what podman starts lies where GitHub's runners have it.
-like_github() { # FOLDER of the old crun
+# In the user land, and only in this run's mounts: what podman starts lies where a static podman has it.
+like_static_podman() { # FOLDER of the old crun
     apt_install podman crun netavark aardvark-dns || return
     (cd "$1" && cp -P --parents usr/lib/*/libyajl.so.2* /) \
         && mount -t tmpfs tmpfs /usr/local/bin && cp /usr/bin/crun /usr/local/bin/ \
@@ -133,7 +133,7 @@ set_up() { # CASE: in its user land
         export LABCTL_STATE=$labctl_state
         step "$1" podman use_conda_podman || return
     fi
-    [ "$1" != old-crun ] || step "$1" github like_github "$old_crun" || return
+    [ "$1" != old-crun ] || step "$1" layout like_static_podman "$old_crun" || return
     [ "$1" != used-laptop ] || step "$1" years use_for_years || return
     step "$1" install install_labctl || return
     [ ! -e "$saved_image" ] || seconds=3000 step "$1" image lab image load "$saved_image"

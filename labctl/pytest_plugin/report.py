@@ -14,6 +14,7 @@ from labctl.api.evidence import save_evidence
 from labctl.api.lab import Lab
 from labctl.api.passwords import current_cibs, lab_mask
 from labctl.base.errors import LabError
+from labctl.base.password_mask import PasswordMask
 
 
 @contextmanager
@@ -26,7 +27,8 @@ def errors_as_failures(config: pytest.Config) -> Iterator[None]:
         if error.code == ROOT_REQUIRED:  # the error repeats sys.orig_argv, which is useless in a worker
             fix = shlex.join(["sudo", sys.executable, "-m", "pytest", *config.invocation_params.args])
         lines = (f"{error.message} [{error.code}]", error.details, fix and f"Fix: {fix}")
-        raise pytest.fail.Exception("\n".join(filter(None, lines)), pytrace=False) from None
+        text = PasswordMask().in_file("\n".join(filter(None, lines)))  # pytest copies it into its JUnit file
+        raise pytest.fail.Exception(text, pytrace=False) from None
 
 
 def journals(lab: Lab, lines: int) -> list[tuple[str, str]]:

@@ -18,7 +18,7 @@ from console import UNAVAILABLE, USAGE, Console
 from state import FAILED, MADE, MAKING, ROOT, VirtualEnvironment
 
 sys.path.insert(1, ROOT)  # labctl is not installed yet
-from labctl.host.pip_settings import pip_variables
+from labctl.host.pip_settings import pip_files, pip_variables
 
 # An existing environment stays if its Python passes this part of the function `fits` of ./lab.
 PYTHON_FITS = "import sys; assert sys.version_info >= (3, 11); import venv, ensurepip"
@@ -240,6 +240,12 @@ class Installer:
             "pip could not install labctl and its dependencies; see the output above.",
             "pip이 labctl에 필요한 것을 설치하지 못했습니다(이유는 위에 있습니다).",
         )
+        if files := ", ".join(pip_files(os.environ, self._directory)):
+            self._console.say(
+                f"pip's settings were read from {files}. PIP_CONFIG_FILE=/dev/null ignores every pip.conf.",
+                f"pip 설정을 읽은 파일: {files}. "
+                "PIP_CONFIG_FILE=/dev/null을 설정하면 pip.conf를 모두 무시합니다.",
+            )
         self._console.say(
             "Without internet access, set PIP_INDEX_URL to a mirror or PIP_FIND_LINKS to a directory of "
             "wheels. Behind a proxy, set HTTPS_PROXY.",

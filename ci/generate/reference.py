@@ -91,6 +91,7 @@ INTERNAL = frozenset(
         "LABCTL_INVOKED_AS",
         "LABCTL_ORIGIN",
         "LABCTL_PIP_FILES",
+        "LABCTL_PIP_HOME",
     }
 )
 
@@ -120,7 +121,7 @@ The [keys of JSON documents](json.md) have a page of their own.
 MORE_VARIABLES = """\
 `NO_COLOR` disables colours. `LC_ALL`, `LC_MESSAGES` and `LANG` choose the language if nothing above
 does. When `./lab` becomes root, it passes on these, all variables that begin with `LABCTL_` or `PIP_`, `CI`,
-`TERM`, and the variables for proxies, certificates and registries.
+`TERM`, `NETRC`, and the variables for proxies, certificates and registries.
 """
 MORE_EXIT_CODES = """\
 `exec`, `ssh`, `podman`, `virsh` and `console` return the exit code of the program that they run.

@@ -16,10 +16,10 @@ from labctl.base import files
 from labctl.base.context import current
 from labctl.base.errors import CommandFailed, HostLacks
 from labctl.base.run import python_module, run
-from labctl.base.text import Text
+from labctl.base.text import Joined, Text
 from labctl.host import packages
 from labctl.host.libvirt_binding import agent_binding, built_directory
-from labctl.host.pip_settings import pip_variables
+from labctl.host.pip_settings import pip_files, pip_variables
 
 REQUIREMENT = "libvirt-python>=9.0"  # as in the extra `vm` of pyproject.toml
 BUILD_SECONDS = 900.0
@@ -74,9 +74,11 @@ def _compile_into(directory: Path) -> None:
         shutil.rmtree(directory, ignore_errors=True)
         (work / "result").rename(directory)
     except CommandFailed as error:
+        files = ", ".join(pip_files(os.environ, work / "venv"))
+        settings = [Text("pip's settings were read from {files}.", files=files)] if files else []
         raise HostLacks(
             Text("Cannot compile libvirt's Python bindings for {python}.", python=sys.executable),
-            details=error.details,
+            details=Joined("\n", [*settings, error.details]),
             fix=Text("check the access to PyPI, or install labctl with the distribution's default Python"),
             code="host.libvirt_binding_missing",
         ) from None

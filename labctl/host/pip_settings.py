@@ -11,9 +11,11 @@ from __future__ import annotations
 
 import configparser
 import contextlib
+import netrc
 import os
 from collections.abc import Mapping
 from pathlib import Path
+from urllib.parse import urlsplit
 
 INDEX = ("index-url", "extra-index-url", "no-index", "find-links", "keyring-provider")
 NETWORK = ("proxy", "timeout", "retries", "resume-retries", "cache-dir", "no-cache-dir")
@@ -37,7 +39,52 @@ def pip_variables(environment: Mapping[str, str], venv: Path) -> dict[str, str]:
             setting = ALIASES.get(setting, setting)
             if kept := _kept_value(setting, value):
                 variables[f"PIP_{setting.upper().replace('-', '_')}"] = kept
+    if home := environment.get("LABCTL_PIP_HOME"):  # the caller's, before ./lab became root
+        variables |= _with_files_of_caller({**environment, **variables}, Path(home))
     return variables
+
+
+def pip_files(environment: Mapping[str, str], venv: Path) -> list[str]:
+    """Return the files from which a pip in `venv` gets settings or a login, to name them after a failure."""
+    logins = {**environment, **pip_variables(environment, venv)}.get(
+        "NETRC"
+    ) or f"{_home(environment)}/.netrc"
+    files = [*map(str, _configuration_files(environment, venv)), logins]
+    return [file for file in dict.fromkeys(files) if os.access(file, os.R_OK)]
+
+
+def _with_files_of_caller(variables: Mapping[str, str], home: Path) -> dict[str, str]:
+    """Return the variables that lead root's pip to the files in the caller's home directory.
+
+    pip expands ~ and finds .netrc by root's HOME. That stays so for a file that the caller does not have.
+    """
+
+    def of_caller(path: str) -> Path | None:
+        return home / path[2:] if path.startswith("~/") and os.access(home / path[2:], os.R_OK) else None
+
+    changed = {}
+    for name in ("PIP_CERT", "PIP_CLIENT_CERT", "NETRC"):
+        if file := of_caller(variables.get(name, "")):
+            changed[name] = str(file)
+    if links := variables.get("PIP_FIND_LINKS", "").split():  # a URI, because the home may contain spaces
+        expanded = (file.absolute().as_uri() if (file := of_caller(link)) else link for link in links)
+        changed["PIP_FIND_LINKS"] = " ".join(expanded)
+    indexes = " ".join(variables.get(f"PIP_{name}", "") for name in ("INDEX_URL", "EXTRA_INDEX_URL"))
+    if not variables.get("NETRC") and _has_login(home / ".netrc", [*indexes.split(), *links]):
+        changed["NETRC"] = str(home / ".netrc")
+    return changed
+
+
+def _has_login(file: Path, urls: list[str]) -> bool:
+    """Whether a .netrc has a login for one of these URLs ("Authentication" in pip's documentation)."""
+    with contextlib.suppress(OSError, ValueError, netrc.NetrcParseError):  # pip ignores a faulty file, too
+        logins = netrc.netrc(file)
+        return any(logins.authenticators(urlsplit(url).hostname or "") for url in urls)
+    return False
+
+
+def _home(environment: Mapping[str, str]) -> str:
+    return environment.get("HOME") or os.path.expanduser("~")  # noqa: PTH111 (Path.home() may raise)
 
 
 def _kept_value(setting: str, value: str) -> str:
@@ -57,7 +104,7 @@ def _configuration_files(environment: Mapping[str, str], venv: Path) -> list[Pat
     if named and os.access(named, os.F_OK):
         return [*of_system, venv / "pip.conf", Path(named)]
     of_caller = filter(None, environment.get("LABCTL_PIP_FILES", "").split(":"))  # before ./lab became root
-    home = environment.get("HOME") or os.path.expanduser("~")  # noqa: PTH111 (Path.home() may raise)
+    home = _home(environment)
     configuration = environment.get("XDG_CONFIG_HOME") or f"{home}/.config"
     of_user = [Path(home, ".pip/pip.conf"), Path(configuration, "pip/pip.conf")]
     return [*of_system, *map(Path, of_caller), *of_user, venv / "pip.conf"]

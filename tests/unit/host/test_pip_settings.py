@@ -1,14 +1,22 @@
 """The settings of pip that labctl keeps."""
 
+import base64
 import os
+import re
+import ssl
 import sys
+import threading
 import zipfile
+from functools import partial
+from http import HTTPStatus
+from http.server import HTTPServer, SimpleHTTPRequestHandler
 
 import pytest
 
 from labctl.base.run import run
 from labctl.host import pip_settings
-from labctl.host.pip_settings import pip_variables
+from labctl.host.pip_settings import pip_files, pip_variables
+from tests.rig.certificate import loopback_certificate
 
 DISTURBING = {
     "user": "1",
@@ -38,13 +46,17 @@ def write(path, text):
     path.write_text(text)
 
 
+def write_wheel(directory, name):
+    with zipfile.ZipFile(directory / f"{name}-1-py3-none-any.whl", "w") as wheel:
+        wheel.writestr(f"{name}.py", "")
+        wheel.writestr(f"{name}-1.dist-info/METADATA", f"Metadata-Version: 2.1\nName: {name}\nVersion: 1\n")
+        wheel.writestr(f"{name}-1.dist-info/WHEEL", "Wheel-Version: 1.0\nRoot-Is-Purelib: true\n")
+        wheel.writestr(f"{name}-1.dist-info/RECORD", "")
+
+
 @pytest.mark.parametrize("source", ["variables", "file"])
 def test_the_real_pip_installs_into_the_environment_from_the_users_index(host, tmp_path, source):
-    with zipfile.ZipFile(tmp_path / "one-1-py3-none-any.whl", "w") as wheel:
-        wheel.writestr("one.py", "")
-        wheel.writestr("one-1.dist-info/METADATA", "Metadata-Version: 2.1\nName: one\nVersion: 1\n")
-        wheel.writestr("one-1.dist-info/WHEEL", "Wheel-Version: 1.0\nRoot-Is-Purelib: true\n")
-        wheel.writestr("one-1.dist-info/RECORD", "")
+    write_wheel(tmp_path, "one")
     settings = DISTURBING | {"no-index": "1", "find-links": str(tmp_path)}
     user = {name: "" for name in os.environ if name.startswith(("PIP_", "XDG_CONFIG_HOME"))} | host
     if source == "file":
@@ -92,3 +104,54 @@ def test_a_faulty_file_hides_no_other_setting(host, tmp_path):
     write(tmp_path / "home/.pip/pip.conf", "[global]\nproxy = kept\nno value\ncert = also kept\n")
     variables = pip_variables(host, tmp_path)
     assert (variables["PIP_PROXY"], variables["PIP_CERT"]) == ("kept", "also kept")
+
+
+class CompanyIndex(SimpleHTTPRequestHandler):
+    def do_GET(self):
+        if self.headers["Authorization"] == f"Basic {base64.b64encode(b'kim:s3cret').decode()}":
+            super().do_GET()
+        else:
+            self.send_error(HTTPStatus.UNAUTHORIZED)
+
+
+@pytest.fixture
+def company_index(tmp_path):
+    """An index on loopback that has its own certificate, and requires a login."""
+    (tmp_path / "index/one").mkdir(parents=True)
+    write_wheel(tmp_path / "index/one", "one")
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(*loopback_certificate(tmp_path))
+    with HTTPServer(("127.0.0.1", 0), partial(CompanyIndex, directory=tmp_path / "index")) as server:
+        server.socket = context.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield f"https://127.0.0.1:{server.server_port}"
+        server.shutdown()
+
+
+def test_the_real_pip_of_root_has_the_callers_certificate_login_and_wheels(host, tmp_path, company_index):
+    home = tmp_path / "김 철수"
+    settings = f"[global]\nindex-url = {company_index}\ncert = ~/corp.pem\nfind-links = ~/wheels\n"
+    write(home / "pip.conf", settings)
+    write(home / "corp.pem", (tmp_path / "loopback.crt").read_text())
+    write(home / ".netrc", "machine 127.0.0.1 login kim password s3cret\n")
+    (home / "wheels").mkdir()
+    write_wheel(home / "wheels", "two")
+    run([sys.executable, "-m", "venv", venv := tmp_path / "venv"], timeout=240)
+    root = {name: "" for name in os.environ if re.search("^PIP_|^XDG_CONFIG_HOME|_CA_BUNDLE", name)} | host
+    root |= {
+        "LABCTL_PIP_HOME": str(home),
+        "LABCTL_PIP_FILES": str(home / "pip.conf"),
+        "no_proxy": "127.0.0.1",
+    }
+    install = [venv / "bin/python", "-m", "pip", "install", "--no-input", "one", "two"]
+    run(install, env=root | pip_variables(root, venv), cwd=tmp_path, timeout=240)
+    assert {file.name for file in venv.glob("lib/*/site-packages/???.py")} == {"one.py", "two.py"}
+    assert pip_files(root, venv) == [str(home / "pip.conf"), str(home / ".netrc")]
+
+
+def test_root_keeps_its_own_files_and_cache(host, tmp_path):
+    write(tmp_path / "kim/.netrc", "machine other.test login kim password s3cret\n")
+    (tmp_path / "kim/cache").mkdir()
+    settings = {"PIP_INDEX_URL": "https://own.test", "PIP_CERT": "~/of-root.pem", "PIP_CACHE_DIR": "~/cache"}
+    variables = pip_variables(host | settings | {"LABCTL_PIP_HOME": str(tmp_path / "kim")}, tmp_path)
+    assert variables == settings | {"PIP_CONFIG_FILE": os.devnull}

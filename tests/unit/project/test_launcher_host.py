@@ -58,6 +58,20 @@ def test_root_installs_from_the_index_in_the_users_pip_conf(clone):
     assert (seen.get("PIP_USER"), seen["PIP_TARGET"]) == (None, "")
 
 
+def test_root_uses_the_users_login_and_names_the_files_after_a_failure(clone):
+    (home := clone.base / "kim/.pip").mkdir(parents=True)
+    (home / "pip.conf").write_text("[global]\nindex-url = https://own.test\n")
+    (logins := home.with_name(".netrc")).write_text("machine own.test login kim password s3cret\n")
+    clone.put("id", f'cat "{clone.base}/uid" 2>/dev/null || echo 1000')
+    clone.put("sudo", f'echo 0 >"{clone.base}/uid"; unset LABCTL_PIP_HOME; HOME=/nowhere exec "$@"')
+    result = clone.lab(
+        "ls", STANDIN_DURING_PIP=SHOW_ENVIRONMENT, STANDIN_PIP_FAILS="1", HOME=str(home.parent)
+    )
+    assert shown_environment(clone)["NETRC"] == str(logins)
+    assert f"{home}/pip.conf" in result.stderr
+    assert str(logins) in result.stderr
+
+
 def lab_on_mount(clone, options, *words, **variables):
     """Call ./lab in a private namespace, in which the clone is mounted with these options."""
     script = f'mount --bind -o {options} "$0" "$0" && PATH=$1 && shift && exec sh "$0/lab" "$@"'

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shutil
 
 import pytest
@@ -64,8 +65,15 @@ def test_patroni_under_pytest(image, programs, tmp_path):
 
 def test_keepalived_under_molecule(user):
     shutil.copytree(ROOT / "examples" / "keepalived", user.home / "keepalived")
-    user.env["KEEPALIVED_LAB"] = user.lab.name
-    output = user("cd keepalived", PAGE.command("molecule test") + " 2>&1")
+    user.write("lab.yaml", PAGE.blocks("yaml")[0])
+    user("./lab up --file lab.yaml --no-snapshot", "./lab down --keep")  # the user's own lab
+    try:
+        output = user("cd keepalived", PAGE.command("molecule test") + " 2>&1")
+    except BaseException:
+        user("cd keepalived", "molecule destroy 2>&1")  # the test run does not know the lab's name
+        raise
     verified = output.partition("PLAY [Verify the failover]")[2]
     assert all(f"ok: [{node}]" in verified for node in ("lb1", "lb2"))  # a play without hosts passes too
-    assert not user.lab.paths.root.exists()
+    [name] = set(re.findall(r"Start the nodes of (molecule-[a-z]{12})", output))
+    assert not user.lab.paths.root.with_name(name).exists()
+    assert user.lab.paths.root.exists()

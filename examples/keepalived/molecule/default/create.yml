@@ -1,10 +1,11 @@
 - name: Create the lab
   hosts: localhost
   gather_facts: false
+  vars_files: [lab_name.yml]
   tasks:
-    - name: Start the nodes
+    - name: Start the nodes of {{ lab_name }}
       ansible.builtin.command:
-        argv: [labctl, up, --file, "{{ playbook_dir }}/lab.yaml", --no-snapshot, --json]
+        argv: [labctl, up, --lab, "{{ lab_name }}", --file, "{{ playbook_dir }}/lab.yaml", --no-snapshot, --json]
       register: up
       changed_when: up.rc == 0 and (up.stdout | from_json).changed
 
@@ -13,5 +14,5 @@
         dest: "{{ molecule_ephemeral_directory }}/inventory/labctl"
         content: |
           #!/bin/sh
-          exec labctl inventory "$@"
+          exec labctl inventory --lab {{ lab_name }} "$@"
         mode: "0755"

@@ -1,9 +1,10 @@
 - name: Remove the lab
   hosts: localhost
   gather_facts: false
+  vars_files: [lab_name.yml]
   tasks:
     - name: Remove the nodes
-      ansible.builtin.command: labctl down
+      ansible.builtin.command: labctl down --lab {{ lab_name }}
       changed_when: true
 
     - name: Remove them from Molecule's inventory

@@ -4,7 +4,6 @@ driver:
 
 ansible:
   env:
-    LABCTL_LAB: ${KEEPALIVED_LAB:-molecule-keepalived}
     ANSIBLE_ROLES_PATH: ${MOLECULE_PROJECT_DIRECTORY}/..
 
 prerun: false  # the role is not from Ansible Galaxy

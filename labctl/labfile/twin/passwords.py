@@ -23,11 +23,11 @@ HARMLESS_NAMES = frozenset({
     "ip", "ipv6addr", "cidr_netmask", "nic", "interface", "host_list", "node_list", "master_ip",
     "device", "directory", "fstype", "drbd_resource", "vgname", "lvname", "volgrpname",
     "name", "active_value", "inactive_value", "multiplier", "dampen", "failure_score",
-    "SID", "InstanceNumber", "site", "site-name", "datacenter", "region", "zone", "rack", "room",
+    "SID", "InstanceNumber", "site", "site-name", "datacenter", "region", "zone", "rack", "room", "pingd",
 })  # fmt: skip
-# Settings as NAME=VALUE: a switch, and a number whose name says what it counts.
+# Settings as NAME=VALUE: a switch, a number that is too short for a PIN, or one whose name gives its meaning.
 HARMLESS_SETTING = re.compile(
-    r"(?i)[^=]*=(?:true|false|yes|no|on|off|[01]|)"
+    r"(?i)[^=]*=(?:true|false|yes|no|on|off|[0-9]{1,3}|)"
     r"|[^=]*(?:port|timeout|interval|delay|retries|attempts|count|score)=-?[0-9]{1,7}[a-z]{0,4}"
 )
 # The audit finds a resource's storage by its paths. Elsewhere, a leading slash may begin a key in Base64.
@@ -35,11 +35,11 @@ SYSTEM_DIRECTORIES = ("bin", "dev", "etc", "home", "mnt", "opt", "run", "sbin", 
 PATH = re.compile(r"/(?P<top>[\w.-]+)(?:/[\w./@:+-]*)?")
 # Pacemaker Explained, "Special node attributes".
 PACEMAKER_ATTRIBUTE = re.compile(r"standby|maintenance|resource-discovery-enabled|terminate|#.*")
-NOTES = ("comment", "description")  # meta-attributes with free text
+NOTES = ("comment", "description", "id")  # options that may hold any text
 OPTION_SECTIONS: dict[str, tuple[Section, ...]] = {
     PROPERTIES: ("property",),
     META: ("meta", "operation"),
-    PARAMETERS: ("operation", "operation-parameter"),
+    PARAMETERS: ("meta", "operation", "operation-parameter"),  # old CIBs have Pacemaker's options there
 }
 
 
@@ -120,8 +120,8 @@ def _other_options(configuration: CibConfiguration) -> Iterator[ET.Element]:
                 if owner.tag == "node":
                     is_read = pair.name in maintained or bool(PACEMAKER_ATTRIBUTE.fullmatch(pair.name))
                 else:
-                    is_of_agent = kind == PARAMETERS and owner.tag != "op"
-                    is_read = not is_of_agent and any(find_option(section, pair.name) for section in sections)
+                    spellings = (pair.name, pair.name.replace("_", "-"))
+                    is_read = any(find_option(section, name) for section in sections for name in spellings)
                 if (is_read and pair.name not in NOTES) or pair.name in compared:
                     yield pair.element
     yield from root.iterfind(".//utilization/nvpair")

@@ -167,6 +167,7 @@ def test_a_secret_with_an_unusual_name_stays_nowhere():
 
 def test_the_parameters_that_a_twin_needs_or_that_are_harmless_stay():
     harmless = {"passive": "yes", "key_file": "/etc/k", "datadir": "/shop/db", "port": "5432", "tier": "gold"}
+    harmless |= {"target_role": "Stopped", "workers": "16"}
     storage = {"device": "nas:/shop", "directory": "/shop", "fstype": "nfs", "options": "ro,hard"}
     rule = (
         '<rsc_location id="l" rsc="a"><rule id="r" score="9">'

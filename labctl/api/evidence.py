@@ -162,7 +162,8 @@ def _read_node(lab: LabHandle, node: str, collect: Sequence[str]) -> tuple[dict[
 
 def unpack_files(output: str) -> tuple[dict[str, bytes], list[str]]:
     """Parse the output of collect_files.py into contents by relative path, and notes on incomplete files."""
-    contents, notes = {}, []
+    contents: dict[str, bytes] = {}
+    notes = []
     for line in output.splitlines():
         try:
             entry = json.loads(line)
@@ -171,7 +172,8 @@ def unpack_files(output: str) -> tuple[dict[str, bytes], list[str]]:
                 notes.append(f"{path}: {entry.get('missing', 'invalid path')}")
                 continue
             content = zlib.decompress(base64.b64decode(entry["data"]))
-            contents[str(path).lstrip("/")] = _whole_lines(content) if entry["cut"] else content
+            # The running CIB comes first. A pattern may also name its file, which lacks the status.
+            contents.setdefault(str(path).lstrip("/"), _whole_lines(content) if entry["cut"] else content)
         except (ValueError, zlib.error):
             notes.append(f"a damaged file was left out: {line[:100].partition(', ')[0]}")
             continue

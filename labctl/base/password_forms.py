@@ -21,8 +21,8 @@ _NAME = rf"{_WORDS}\w{{0,30}}"
 _QUOTE = r"""\\?["']"""  # escaped in JSON that is inside of JSON
 _GAP = r"""(?:[ \t]{1,80}|["'], ?)"""  # between two arguments, also in a printed list
 _ARGUMENTS = r"\b.{0,300}?(?<![\w-])"
-# As in "/etc/corosync/authkey: Permission denied" (strerror(3)).
-_NO_FILE_ERROR = "(?!No such file or directory|Permission denied|Is a directory)"
+# As in "/etc/corosync/authkey: Permission denied" (strerror(3)), and in "pam_unix(passwd:chauthtok)".
+_NO_MESSAGE = r"(?!No such file or directory|Permission denied|Is a directory|chauthtok\))"
 # Corosync's token is a timeout, in its configuration and in its messages.
 _NO_TIMER = r"(?!token\w{0,30} ?[=:] ?[0-9]{1,7}(?![\w-]))"
 # The closing quote may be missing, because a long line is cut. The shell and SQL join quoted pieces.
@@ -33,21 +33,22 @@ _VALUE = f"(?P<value>{_QUOTED}|{_BARE})"
 _PUNCTUATION = ")]}>\"',;:."  # after a bare value, it belongs to the message
 _SEPARATOR = r"\s{0,80}(?:=>?|:)\s{0,80}(?!\s)"
 _ATTRIBUTE = rf"(?!fail-count-|last-failure-|master-)[\w.-]{{0,60}}{_NAME}"  # not one of a resource
+_REST = r"(?P<exact>.+?)(?= \| |$)"  # up to the details in Pacemaker's own log file
 _TAKES_OPTION_P = r"fence_\w{1,40}|sshpass|hdbsql|mysql\w{0,20}|mariadb|pcs \w{1,10} auth"
 
 # The forms, by a cheap pattern that their lines contain in lower case. The group `value` may have quotes or
 # punctuation around the password, and the group `exact` has none.
 _FORMS = {
     "pass|pw|secret|token|credential|community|key|비밀번호|패스워드": (
-        rf"(?i){_NO_TIMER}{_NAME}(?:{_QUOTE})?{_SEPARATOR}{_NO_FILE_ERROR}{_VALUE}",
+        rf"(?i){_NO_TIMER}{_NAME}(?:{_QUOTE})?{_SEPARATOR}{_NO_MESSAGE}{_VALUE}",
         # A line of a configuration file, whose value may contain spaces.
-        rf"""(?i)^\s*[\w.-]{{0,60}}?{_NO_TIMER}{_NAME} ?[=:]\s+{_NO_FILE_ERROR}(?P<exact>[^\s"'].*)""",
+        rf"""(?i)^\s*[\w.-]{{0,60}}?{_NO_TIMER}{_NAME} ?[=:]\s+{_NO_MESSAGE}(?P<exact>[^\s"'].*)""",
         rf"(?i)(?<![\w-])--?[\w-]{{0,30}}{_NAME}{_GAP}(?![\s-]){_VALUE}",  # an option
         rf"""(?i){_NAME}\s{{1,80}}(?=["'][^\s,:]){_VALUE}""",  # PASSWORD 'x' in SQL
         rf"(?i)<[\w:-]{{0,30}}{_NAME}>(?P<exact>[^<]+)",
         rf"""(?i){_NAME}["'\]]{{1,2}}:? +@?value={_VALUE}""",  # an nvpair, and its change in Pacemaker's log
         # A node attribute's old and new value in the log of pacemaker-attrd, and crm_attribute's options.
-        rf"(?i)Setting {_ATTRIBUTE}\[[^\]]{{1,255}}\](?: in \w{{1,30}})?: (?P<exact>.+?)(?= \| |$)",
+        rf"(?i)(?:Setting|\*) {_ATTRIBUTE}\[[^\]]{{1,255}}\](?: in \w{{1,30}})?(?:: |=){_REST}",
         rf"(?i)(?<!\S)(?:-n ?|--name[= ]){_ATTRIBUTE} (?:-v ?|-U ?|--update[= ]){_VALUE}",
         r"""(?i)(?<![a-z])key["']?\s?[=:]\s?["']?(?P<exact>[a-z0-9+/=]{32,})""",
     ),

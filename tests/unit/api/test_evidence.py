@@ -161,6 +161,11 @@ def test_a_file_that_cannot_be_masked_or_is_outside_is_left_out_and_named(runnin
     assert [path for path in left_out if not any(path in note for note in notes)] == []
 
 
+def test_a_collected_cib_file_does_not_replace_the_running_cib():
+    contents, _ = evidence.unpack_files(output(FILES) + output({collect_files.CIB: b"<cib/>"}))
+    assert contents[collect_files.CIB[1:]] == CIB
+
+
 def test_named_files_share_their_limit(tmp_path, capsys):
     (tmp_path / "small.log").write_bytes(b"s" * 100)
     (tmp_path / "large.log").write_bytes(b"password=" + b"l" * 5000 + b"\nend")

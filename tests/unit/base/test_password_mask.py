@@ -24,6 +24,7 @@ KEY_LINE = "MC4CAQAwBQYDK2VwBCIEIGhunter2hunter2hunter2hunter2hunter2hunter2"
         "<password>@</password>",
         "nvpair[#id='bmc-password']:  value=@", "Authorization: Basic @", "https://h/?sig=@&a=1",
         "Setting bmc_password[node1]: @", "crm_attribute --name bmc_password --update @", "    auth_pass @",
+        "info: * api_token[node1]=@", "Setting api_token[node1] in instance_attributes: @ | from node1",
         "requirepass @", "machine h login kim password @", "db:5432:*:shop:@", "echo root:@ | chpasswd",
         "login with password @ failed", "비밀번호: @", "aws_secret_access_key=@", 'password="@',
     ],
@@ -56,6 +57,7 @@ def test_no_part_of_an_awkward_secret_stays(text):
         "/etc/corosync/authkey: Permission denied", "Failed password for root from 10.0.0.1", "bypass=1",
         "Setting master-token[node1]: 5 -> 10", "http://a:80/b@c", "mkdir -p /srv", "ssh -p 22 node1",
         "[TOTEM ] Token has not been received in 2250 ms", "transition-key=1:2:0:abc",
+        "pam_unix(chpasswd:chauthtok): password changed for root",
     ],
 )  # fmt: skip
 def test_other_text_stays(text):

@@ -220,12 +220,12 @@ def host_shell(lab: str) -> list[str]:
 @operation
 def podman(lab: LabHandle, arguments: Sequence[str]) -> int:
     """Run podman in the lab's namespaces."""
-    from labctl.host import own_root, shared_paths
+    from labctl.host import shared_paths
     from labctl.lab.bubble import podman_environment, publishing_environment
+    from labctl.lab.podman_arguments import host_paths
 
     bubble = lab.require_running()
-    if "exec" not in arguments[:2]:  # the paths in its arguments are the container's
-        shared_paths.share(bubble.root, list(own_root.paths_named_in(arguments)))
+    shared_paths.share(bubble.root, host_paths(arguments))
     enter_command = bubble.enter("--mount", "--net", "--pid", "--cgroup")
     # Publishing a port needs podman's firewall, which the lab's own configuration turns off.
     publishes = any(word == "-P" or word.startswith(("-p", "--publish")) for word in arguments)

@@ -173,7 +173,7 @@ def keep_environment(more: tuple[str, ...] = ()) -> None:
 
 
 def paths_named_in(words: Iterable[str]) -> Iterator[str]:
-    """The host's paths in podman's arguments, as in `--file=PATH`, `dir:PATH` or `--volume PATH:TARGET`.
+    """The paths in arguments for podman, as in `--file=PATH` or `dir:PATH`. All are taken for the host's.
 
     A file that does not exist yet may be an output, so the nearest directory above it is returned.
     """

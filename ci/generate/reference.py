@@ -86,7 +86,6 @@ INTERNAL = frozenset(
         "LABCTL_CALLER_",
         "LABCTL_CLOCK_SLOWDOWN",
         "LABCTL_CONTEXT",
-        "LABCTL_EXEC",
         "LABCTL_IN_PAGE",
         "LABCTL_INVOKED_AS",
         "LABCTL_ORIGIN",

@@ -140,7 +140,7 @@ class Node:
         A virtual machine that does not accept ssh is reached through the engine instead.
         """
         transport = transport_of(self._lab)
-        # `command` marks its processes, so that `kill_command` can find and kill them.
+        # `command` records its process, so that `kill_command` can find and kill it.
         command, kill_command = marked(argv)
         if not transport.reaches(self._spec):
             self._require_on()  # the node may be unreachable simply because it is off

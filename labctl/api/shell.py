@@ -38,7 +38,7 @@ class NodeShell:
                 fix=f"labctl up{lab.flag}",
                 code="node.not_running",
             )
-        # The shell gets a marker in its environment, by which kill_command finds its processes.
+        # The shell records its process, so that kill_command can find it.
         command, kill_command = marked(["bash", "-l"])
         self._channel = open_channel(transport, self._node, command, size)
         self._exit_stack = contextlib.ExitStack()

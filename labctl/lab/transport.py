@@ -28,8 +28,24 @@ SSH_FAILED = 255  # the exit code for ssh's own errors
 CHECK_SECONDS = 10.0
 LOGIN_SECONDS = 60.0  # the sshd of a busy emulated VM is slow
 NETWORK_PROFILE = "/etc/profile.d/labctl-network.sh"  # written by labctl.lab.host_network, if needed
-# labctl/guest/scripts/end_command.py finds the command by this variable.
-MARKED = f'export LABCTL_EXEC="$1.$$"; shift; [ ! -s {NETWORK_PROFILE} ] || . {NETWORK_PROFILE}; exec "$@"'
+RECORDS = "/run/labctl-commands"  # in a node; labctl/guest/scripts/end_command.py reads them
+# argv: RECORDS, a mark, and the command. The shell becomes the command, so it cannot remove its own record.
+# Every sixteenth one removes those of ended commands instead, which takes a further process.
+MARKED = f"""\
+remove_ended() {{
+  local file
+  for file; do shift; [ -d "/proc/${{file##*.}}" ] || set -- "$@" "$file"; done
+  rm -f -- "$@"
+}}
+record() {{
+  local stat
+  [ -d "$1" ] || mkdir -m 700 "$1"
+  read -r stat </proc/$$/stat && echo "$stat" >"$1/$2.$$"
+  case $2 in 0*) remove_ended "$1"/* ;; esac
+}}
+record "$1" "$2" 2>/dev/null; shift 2
+[ ! -s {NETWORK_PROFILE} ] || . {NETWORK_PROFILE}; exec "$@"
+"""
 
 
 def root_at(lab: LabSpec, node: NodeSpec) -> str:
@@ -66,11 +82,11 @@ def marked(argv: Sequence[str]) -> tuple[list[str], list[str]]:
     """Make a command in a node killable: return a wrapper for it, and a command that kills its processes.
 
     Nothing stops a command in the node when its client on the host goes away. The shell script MARKED
-    puts a random marker into the command's environment, by which end_command.py finds it.
+    records the command's process id and start time under a random mark, by which end_command.py finds it.
     """
     mark = os.urandom(8).hex()
-    kill_command = ["python3", "-IS", "-c", scripts.source("end_command.py"), mark]
-    return ["sh", "-c", MARKED, "sh", mark, *argv], kill_command
+    kill_command = ["python3", "-IS", "-c", scripts.source("end_command.py"), RECORDS, mark]
+    return ["sh", "-c", MARKED, "sh", RECORDS, mark, *argv], kill_command
 
 
 def podman_client(paths: LabPaths, *arguments: str) -> list[str]:

@@ -140,6 +140,21 @@ def test_a_timeout_ends_the_command_and_keeps_its_output(node):
     assert not sleeps(node)
 
 
+@pytest.mark.parametrize(
+    "argv",
+    [
+        ("env", "-i", *SLEEP),
+        ("setpriv", "--reset-env", "--reuid=nobody", *SLEEP),
+        ("perl", "-e", f"$0 = '{' '.join(SLEEP)}'; sleep 600"),
+        ("su", "-", "-c", f"{' '.join(SLEEP)}; true"),
+    ],
+)
+def test_a_timeout_ends_a_command_that_has_replaced_its_environment(node, argv):
+    with pytest.raises(TimedOut):
+        node.run(*argv, timeout=2)
+    assert not sleeps(node)
+
+
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGKILL])
 @pytest.mark.parametrize("caller", ["exec", "exec --all", "api"])
 def test_a_command_ends_with_its_caller(driver, node, tmp_path, caller, number):

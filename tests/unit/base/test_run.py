@@ -7,6 +7,7 @@ import os
 import signal
 import sys
 import threading
+import time
 import uuid
 from pathlib import Path
 
@@ -14,7 +15,7 @@ import pytest
 
 from labctl.api.logs import UNTIL_END_OF_INPUT
 from labctl.base.errors import CommandFailed, TimedOut
-from labctl.base.run import Process, attach, python_module, run, spawn, stream
+from labctl.base.run import attach, python_module, run, spawn, stream
 from labctl.base.wait import wait_until
 from labctl.guest import scripts
 from labctl.lab.transport import MARKED
@@ -94,16 +95,26 @@ def test_an_ending_runs_unless_the_block_ends_well(tmp_path: Path, how: str, run
     assert said.exists() is runs
 
 
-def started(script: str, mark: str) -> Process:
-    marked = ["sh", "-c", MARKED, "sh", mark, "sh", "-c", script]
-    return spawn(marked, log_file=Path(os.devnull))
+def marked_line(records: Path, mark: str, script: str) -> list[str]:
+    return ["sh", "-c", MARKED, "sh", str(records), mark, "sh", "-c", script]
 
 
-def test_what_a_command_started_ends_with_it() -> None:
-    """But for a daemon that has left it."""
-    mark = uuid.uuid4().hex
-    ours = started("sleep 60 & (setsid sleep 61 &); trap '' HUP; sleep 62; sleep 63", mark)
-    other = started("sleep 64", f"{mark}x")
+@pytest.mark.parametrize(
+    ("script", "ended", "spared"),
+    [
+        ("sleep 60 & (setsid sleep 61 &); trap '' HUP; sleep 62; sleep 63", {"60", "62"}, {"61"}),
+        ("nohup sleep 60 >/dev/null & sleep 61; true", {"61"}, {"60"}),
+        ("exec env -i sleep 60", {"60"}, set()),
+        # The child takes a hangup for a request to reload, and so outlives its parent.
+        ("""sh -c 'trap : HUP; for _ in 1 2; do sleep 60; done' & wait""", {"60"}, set()),
+    ],
+)
+def test_a_command_ends_with_its_children_unless_they_have_left_it(tmp_path, script, ended, spared):
+    mark, records = uuid.uuid4().hex, tmp_path / "records"
+    ours, other = (
+        spawn(marked_line(records, name, f"cd {tmp_path}; {line}"), log_file=Path(os.devnull))
+        for name, line in ((mark, script), (f"{mark}x", "sleep 64"))
+    )
 
     def left() -> dict[str, int]:
         """What sleeps of both, by its seconds."""
@@ -111,19 +122,36 @@ def test_what_a_command_started_ends_with_it() -> None:
         for folder in Path("/proc").glob("[0-9]*"):
             with contextlib.suppress(OSError):
                 words = (folder / "cmdline").read_text().split("\0")
-                if mark.encode() in (folder / "environ").read_bytes() and words[0] == "sleep":
+                if (folder / "cwd").readlink() == tmp_path and words[0] == "sleep":
                     found[words[1]] = int(folder.name)
         return found
 
     try:
-        wait_until("all to begin", lambda: left().keys() >= {"60", "61", "62", "64"}, timeout=20)
-        run([sys.executable, "-c", scripts.source("end_command.py"), mark], timeout=30)
-        assert ours.wait(10) == -signal.SIGTERM
-        assert left().keys() == {"61", "64"}
+        wait_until("all to begin", lambda: left().keys() >= {*ended, *spared, "64"}, timeout=20)
+        run([sys.executable, "-c", scripts.source("end_command.py"), records, mark], timeout=30)
+        assert ours.wait(10) < 0
+        assert left().keys() == {*spared, "64"}
     finally:
         for pid in left().values():
             os.kill(pid, signal.SIGKILL)
         other.wait(10)
+
+
+def test_a_record_of_an_ended_command_hits_no_process_with_its_id(tmp_path):
+    run(marked_line(tmp_path, "1", "true"), timeout=20)
+    [record] = tmp_path.iterdir()
+    wait_until("a later clock tick", lambda: time.time() > record.stat().st_mtime + 0.05, timeout=20)
+    other = spawn(["sleep", "60"], log_file=Path(os.devnull))
+    record.write_text(f"{other.pid} {record.read_text().partition(' ')[2]}")
+    run([sys.executable, "-c", scripts.source("end_command.py"), tmp_path, "1"], timeout=30)
+    other.kill()
+    assert other.wait(10) == -signal.SIGKILL
+
+
+def test_the_records_of_ended_commands_are_removed(tmp_path):
+    for mark in "120":
+        run(marked_line(tmp_path, mark, "true"), timeout=20)
+    assert [record.stem for record in tmp_path.iterdir()] == ["0"]
 
 
 def test_lines_of_both_streams_come_apart() -> None:

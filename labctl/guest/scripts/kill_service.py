@@ -8,8 +8,11 @@ the ARP announcements of IPaddr2.
     calls   the direct calls of the agent that are still running (run_agent.py)
 
 A daemon may leave its parent, its session and its cgroup (`su -`), and overwrite its environment (nginx). So
-wrap_agent.sh and run_agent.py mark the agent in its coredump_filter, which fork and exec preserve (core(5)).
-The mark is the bit for shared DAX pages without that for private ones. It has no effect on a node.
+wrap_agent.sh and run_agent.py give the agent two marks that fork and exec preserve, and that have no
+noticeable effect. Either is sufficient, because a daemon may overwrite one with a setting of its own:
+
+    coredump_filter  has the bit for shared DAX pages without that for private ones (core(5))
+    timerslack_ns    is one nanosecond more than the default (PR_SET_TIMERSLACK in prctl(2))
 """
 
 from __future__ import annotations
@@ -24,7 +27,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 EXECUTORS = frozenset({"pacemaker-execd", "lrmd"})  # an action that is under way is below it
-DAX_BITS, MARK = 0x180, 0x100
+DAX_BITS, FILTER_MARK = 0x180, 0x100
+SLACK_MARK = 50001
 
 
 class Process(NamedTuple):
@@ -36,10 +40,15 @@ class Process(NamedTuple):
 
 
 def is_of_service(directory: Path) -> bool:
+    has_filter = setting(directory / "coredump_filter", 16) & DAX_BITS == FILTER_MARK
+    return has_filter or setting(directory / "timerslack_ns", 10) == SLACK_MARK
+
+
+def setting(path: Path, base: int) -> int:
     try:
-        return int((directory / "coredump_filter").read_text(), 16) & DAX_BITS == MARK
-    except (FileNotFoundError, ValueError):  # a kernel without core dumps, or a kernel thread
-        return False
+        return int(path.read_text(), base)
+    except (FileNotFoundError, PermissionError, ValueError):  # e.g. no core dumps, or a kernel thread
+        return 0
 
 
 def is_of_call(directory: Path) -> bool:

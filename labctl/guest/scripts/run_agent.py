@@ -26,7 +26,7 @@ DEFAULTS = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bi
 # With these, ocf_log would write to the cluster's log instead of stderr, which the test shows.
 WITHHELD = ("HA_LOGFACILITY", "HA_LOGFILE", "HA_DEBUGLOG", "NOTIFY_SOCKET")
 INTERVAL = "OCF_RESKEY_CRM_meta_interval"
-SERVICE_MARK = "0x133"  # kill_service.py
+SERVICE_MARKS = {"coredump_filter": "0x133", "timerslack_ns": "50001"}  # kill_service.py
 FROM_OCF_TESTER = "OCF_TESTER_FAIL_HAVE_BINARY"
 
 
@@ -93,6 +93,7 @@ def main(plan: dict[str, Any], action: str) -> int:
 
 if __name__ == "__main__":
     os.umask(0o026)  # pacemakerd's
-    with contextlib.suppress(OSError):  # a kernel without core dumps
-        Path("/proc/self/coredump_filter").write_text(SERVICE_MARK)
+    for setting, mark in SERVICE_MARKS.items():
+        with contextlib.suppress(OSError):  # a kernel without core dumps
+            Path("/proc/self", setting).write_text(mark)
     sys.exit(main(json.loads(os.environ["AGENT_PLAN"]), sys.argv[1]))

@@ -224,6 +224,17 @@ def test_a_service_behind_a_login_and_a_wrapper_is_crashed_and_its_neighbor_is_n
         lab.on(node, "systemctl", "stop", "sleeper-neighbor", check=False)
 
 
+def test_a_daemon_that_sets_its_own_coredump_filter_is_crashed(lab, write):
+    own_filter = having(
+        SLEEP,
+        """su - -c "echo 0x3f >/proc/self/coredump_filter
+        setsid sleep 86400 >/dev/null 2>&1 </dev/null & echo \\$! >$pidfile" """,
+    )
+    report = run_test(lab, write("sleeper", own_filter))
+    assert (report.having("failed"), report.checks["failure"]["status"]) == ([], "passed")
+    assert "sleep" in report.message("failure")
+
+
 def test_an_agent_that_runs_only_as_a_promotable_clone(lab, write):
     """It prefers node1, so the promoted role returns there whenever it may."""
     prefers_node1 = having("score 5;", "case $(uname -n) in node1*) score 1000 ;; *) score 5 ;; esac;")

@@ -15,6 +15,7 @@
     ci/bench.py course [--rounds N] [--json FILE]
     ci/bench.py class [--rounds N] [--json FILE]
     ci/bench.py proofs [--commit COMMIT] [--rounds N] [--parts EXERCISE,…] [--json FILE]
+    ci/bench.py copy --commit COMMIT [--rounds N] [--json FILE]
     ci/bench.py failover [--rounds N] [--nodes N] [--json FILE]
     ci/bench.py drill [--rounds N] [--json FILE]
     ci/bench.py image [--rounds N] [--nodes N] [--json FILE]
@@ -35,6 +36,7 @@ restore   `snapshot restore` against that commit, also with 2 GiB in the nodes; 
 pause     a snapshot's pause with up to 2 GiB at rest
 course    the start and `check --quick` of each container exercise
 class     `class status` and the teacher's page for 30 students with 1 and 200 attempts each; needs no lab
+copy      `cp` of 200 MiB and of 5,000 small files, in both directions, against that commit
 failover  each phase after a power loss as a client sees it, with and without `--scenario fast-failover`
 drill     a drill's client in an outage of known length, and the check of a long history; needs no lab
 image     a first start with a build, a saved image and a published one; the acceptance test
@@ -54,6 +56,7 @@ import os
 import platform
 import signal
 import sys
+import tempfile
 import time
 from collections.abc import Callable
 from contextlib import closing
@@ -67,6 +70,7 @@ from ci.benchmarks import (
     bench_class,
     bench_commands,
     bench_compare,
+    bench_copy,
     bench_course,
     bench_drill,
     bench_failover,
@@ -107,6 +111,7 @@ BENCHES = (
     "course",
     "class",
     "proofs",
+    "copy",
     "failover",
     "drill",
     "image",
@@ -144,6 +149,7 @@ def main() -> int:
             "course": _bench_course,
             "class": _bench_class,
             "proofs": _bench_proofs,
+            "copy": _bench_copy,
             "failover": _bench_failover,
             "drill": _bench_drill,
             "image": _bench_image,
@@ -186,7 +192,7 @@ def _arguments() -> argparse.Namespace:
         parser.error("compare needs --commit, and --idle above 0")
     if arguments.what == "first" and (not arguments.commit or arguments.family == "auto"):
         parser.error("first needs --commit and --family")
-    if arguments.what in ("gfs2", "restore") and not arguments.commit:
+    if arguments.what in ("gfs2", "restore", "copy") and not arguments.commit:
         parser.error(f"{arguments.what} needs --commit")
     known = PARTS.get(arguments.what, ())
     arguments.parts = arguments.parts.split(",") if arguments.parts else known
@@ -499,6 +505,29 @@ def _bench_proofs(arguments: argparse.Namespace) -> dict[str, Any]:
     print(bench_table.caption(host, arguments.rounds), end="\n\n")
     print(bench_proofs.tables(checks, other_checks))
     return {"host": host, "this": checks, "other": other_checks}
+
+
+def _bench_copy(arguments: argparse.Namespace) -> dict[str, Any]:
+    this = bench_subject.Subject(lab=bench_copy.LAB)
+    family = _prepared(this, arguments.family)
+    loads: list[float] = []
+    rounds: list[bench_copy.Round] = []
+    host = {**_host(), "family": family, "nodes": 1, "loads": loads}
+    with (
+        bench_subject.checked_out(arguments.commit) as checkout,
+        tempfile.TemporaryDirectory(prefix="labctl-bench-", dir="/var/tmp") as directory,  # on a disk
+        this.own_lab(),
+    ):
+        other = bench_subject.Subject(checkout.source, lab=this.lab)  # in this checkout's state directory
+        other.install()
+        bench_copy.prepare(other, family, Path(directory))
+        sides = [("other", other), ("this", this)]
+        for number in range(arguments.rounds):
+            loads.append(bench_table.busy())
+            rounds.append(bench_copy.measure(sides if number % 2 == 0 else sides[::-1], Path(directory)))
+    print(bench_table.caption(host, len(rounds)), end="\n\n")
+    print(bench_copy.table(rounds, arguments.commit))
+    return {"host": host, "other": arguments.commit, "rounds": rounds}
 
 
 def _bench_image(arguments: argparse.Namespace) -> dict[str, Any]:

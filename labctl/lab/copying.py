@@ -7,6 +7,7 @@ passes the archive from one to the other, so both end when it does.
 from __future__ import annotations
 
 import contextlib
+import errno
 import os
 import posixpath
 import select
@@ -67,6 +68,10 @@ class FileCopy:
 
         Raises CommandFailed, TimedOut; BrokenPipeError if the reader of the standard output has gone.
         """
+        if (self.source.is_stream and not sys.__stdin__) or (self.target.is_stream and not sys.__stdout__):
+            raise self._failed(
+                os.strerror(errno.EBADF)
+            )  # it was closed, and another file may have its number
         if self.source.is_stream:
             with self._receiver(name=None) as receiver:
                 self._deliver(0, receiver.pipe)
@@ -78,7 +83,12 @@ class FileCopy:
             name = "."  # which stands for the content of a directory
         send = self._script(self.source, "send_files.py", source=path, name=name)
         if self.target.is_stream:
-            self._write_output(send, 1)
+            try:
+                self._write_output(send, 1)
+            except BrokenPipeError:
+                raise
+            except OSError as error:
+                raise self._failed(str(error)) from None
         elif self.target.node is None and _is_written_through(Path(self.target.path)):
             with output_file.writing(self.target.path) as file:
                 self._write_output(["cat", "--", path], file.fileno())
@@ -139,7 +149,7 @@ class FileCopy:
             raise BrokenPipeError
         try:
             return os.read(source, CHUNK_BYTES)
-        except OSError:  # the command has left input unread, or the standard input is closed
+        except OSError:  # the command has left input unread, or the standard input is unreadable
             return b""
 
     def _write(self, sink: int, data: bytes) -> None:

@@ -12,6 +12,7 @@ import errno
 import json
 import os
 import shutil
+import signal
 import stat
 import sys
 import tarfile
@@ -34,8 +35,8 @@ class StagedCopy:
     """The entries of an archive, under temporary names until commit().
 
     trusted: follow the target's links to directories. On the host, a node could have put them there.
-    owners: take the owners from the archive. Otherwise a new file is root's, and a replaced one keeps its
-    owner.
+    owners: take the owners from the archive, and also apply its owners and modes to existing directories.
+    Otherwise a new file is root's, and a replaced one keeps its owner.
     """
 
     def __init__(self, directory: str, *, trusted: bool, owners: bool) -> None:
@@ -56,7 +57,10 @@ class StagedCopy:
         for name in os.listdir(directory):
             is_of_machine = name.rsplit(".", 2)[0] + "." == self._of_machine
             if is_of_machine and not name.startswith(self._of_machine + self._boot):
-                remove(os.path.join(directory, name))
+                # A node of another lab can have this name and directory. Its copy must fail, not lose files.
+                with contextlib.suppress(OSError):
+                    os.rename(os.path.join(directory, name), doomed := os.path.join(directory, f"{name}~"))
+                    remove(doomed)
 
     def add(self, parts: Parts, entry: tarfile.TarInfo, content: IO[bytes] | None, linked: Parts) -> None:
         """Write an entry. linked: the earlier entry that it is a hard link to, if it is one."""
@@ -67,6 +71,8 @@ class StagedCopy:
                 self._add_directory(parts[:length], implied)
         if entry.isdir():
             self._add_directory(parts, entry)
+            if self._takes_owners and parts in self._existing:
+                self._set_attributes(self._existing[parts], entry, None)
         elif not entry.ischr() and not entry.isblk():
             self._add_file(parts, entry, content, linked)
 
@@ -248,17 +254,13 @@ def parts_of(name: str) -> Parts:
     return parts
 
 
-def destination(target: str, name: str, *, is_directory: bool, trusted: bool) -> tuple[str, Parts]:
+def destination(target: str, name: str, *, is_directory: bool) -> tuple[str, Parts]:
     """Return an existing directory, and the name that the source gets in it, by the rules of cp(1)."""
     if os.path.isdir(target):
-        if name == ".":
-            return target, ()
-        if not trusted:
-            return target, (name,)
-        target = os.path.join(target, name)
-    elif target.endswith("/") and not is_directory:
+        return target, parts_of(name)
+    if target.endswith("/") and not is_directory:
         raise failure(errno.ENOTDIR if os.path.exists(target.rstrip("/")) else errno.ENOENT)
-    if os.path.exists(target) and not os.path.isfile(target) and not os.path.isdir(target):
+    if os.path.exists(target) and not os.path.isfile(target):
         raise OSError(errno.EINVAL, "Not a regular file or directory")
     directory, name = os.path.split(os.path.realpath(target))
     return directory, (name,)
@@ -272,7 +274,7 @@ def main(target: str, name: str | None, *, trusted: bool, owners: bool = False) 
             if name is not None:
                 first = archive.next()
                 is_directory = first is not None and first.isdir()
-                directory, top = destination(target, name, is_directory=is_directory, trusted=trusted)
+                directory, top = destination(target, name, is_directory=is_directory)
             copy = StagedCopy(directory, trusted=trusted, owners=owners)
         skipped = len(parts_of(name or ""))
         try:
@@ -293,6 +295,7 @@ def main(target: str, name: str | None, *, trusted: bool, owners: bool = False) 
 
 
 if __name__ == "__main__":
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("Terminated"))  # so that it cleans up
     try:
         main(**json.loads(sys.argv[1]))
     except OSError as error:

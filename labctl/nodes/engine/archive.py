@@ -46,9 +46,10 @@ def first_file(archive: bytes) -> bytes | None:
                 if content is not None:
                     return content.read()
     except tarfile.TarError as error:
-        raise ActionFailed(
-            Text("A file could not be read completely from the node."),
-            details=str(error),
-            code="node.read_failed",
-        ) from None
+        raise incomplete_read(str(error)) from None
     return None
+
+
+def incomplete_read(details: str) -> ActionFailed:
+    message = Text("A file could not be read completely from the node.")
+    return ActionFailed(message, details=details, code="node.read_failed")

@@ -23,10 +23,11 @@ from labctl.base.context import Cancellation, current
 from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import ActionFailed, HostLacks, LabError, TimedOut
 from labctl.base.text import Text
+from labctl.guest import scripts
 from labctl.host import shared_paths
 from labctl.host.limits import out_of_reach
 from labctl.nodes.engine import container, container_command, node_disk
-from labctl.nodes.engine.archive import first_file, pack
+from labctl.nodes.engine.archive import first_file, incomplete_read, pack
 from labctl.nodes.engine.base import RELEASE_PCSD, Appliance, File, ObservedMachine, State
 from labctl.nodes.engine.container import LABEL_APPLIANCE, LABEL_LAB, LABEL_SPEC
 from labctl.nodes.engine.guest_files import cluster_timeout_files, peer_files, timeout_files
@@ -47,6 +48,9 @@ STATES = {"running": State.ON, "paused": State.FROZEN, "stopping": State.ON}
 INITIALIZED = "initialized"  # after podman-init(1): it has its network, but runs nothing yet
 # HTTP statuses of libpod's API. It answers NOT_MODIFIED if the container already has the requested state.
 OK, NOT_MODIFIED, BAD_REQUEST, NOT_FOUND, CONFLICT, SERVER_ERROR = 200, 304, 400, 404, 409, 500
+FILE_SECONDS = 60.0
+NOT_A_FILE = 66
+READ_FILE = f'[ -f "$1" ] || exit {NOT_A_FILE}; exec cat -- "$1"'
 
 
 class PodmanEngine:
@@ -179,7 +183,7 @@ class PodmanEngine:
                 layer = self._layer_directories(temporary_name)
                 disk.take_over(layer["UpperDir"], layer["WorkDir"])
             if files:
-                self.put(temporary_name, files)
+                self._put_through_podman(temporary_name, files)
             self._api.call("POST", f"/containers/{temporary_name}/rename", params={"name": name})
 
     def start(self, name: str) -> None:
@@ -399,7 +403,21 @@ class PodmanEngine:
         return proc / f"{pid}/root/run" if pid else None
 
     def put(self, name: str, files: Sequence[File]) -> None:
-        """Write files into a container. If it is off, its disk is mounted first."""
+        """Write files into a container. Raises ActionFailed, TimedOut."""
+        arguments = {"target": "/", "name": None, "trusted": True, "owners": True}
+        result = self._execute_if_running(
+            name, scripts.with_arguments("receive_files.py", arguments), pack(files)
+        )
+        if result is None:
+            self._put_through_podman(name, files)
+        elif result[0] != 0:
+            raise ActionFailed(
+                Text("Cannot copy files to {node}.", node=name),
+                details=result[2].decode(errors="replace").strip(),
+                code="node.write_failed",
+            )
+
+    def _put_through_podman(self, name: str, files: Sequence[File]) -> None:
         self._mount_disk_if_off(name)
         self._api.call(
             "PUT",
@@ -409,10 +427,24 @@ class PodmanEngine:
         )
 
     def get(self, name: str, path: str) -> bytes:
-        """Return the content of a file in a container. If it is off, its disk is mounted first.
+        """Return the content of a file in a container.
 
-        Raises ActionFailed, with the code node.not_a_file if only the file is missing.
+        Raises ActionFailed, with the code node.not_a_file if only the file is missing; TimedOut.
         """
+        result = self._execute_if_running(name, ["sh", "-c", READ_FILE, "sh", path], b"")
+        if result is None:
+            content = self._get_through_podman(name, path)
+        elif result[0] in (0, NOT_A_FILE):
+            content = result[1] if result[0] == 0 else None
+        else:
+            raise incomplete_read(result[2].decode(errors="replace").strip())
+        if content is None:
+            raise ActionFailed(
+                Text("{path} on {node} is not a file.", path=path, node=name), code="node.not_a_file"
+            )
+        return content
+
+    def _get_through_podman(self, name: str, path: str) -> bytes | None:
         self._mount_disk_if_off(name)
         answer = self._api.call(
             "GET", f"/containers/{name}/archive", params={"path": path}, accept=(NOT_FOUND,)
@@ -420,12 +452,21 @@ class PodmanEngine:
         is_container_missing = answer.status_code == NOT_FOUND and self._inspect(name) is None
         if is_container_missing:
             raise self._api.refused("GET", f"/containers/{name}/archive", reason_of(answer))
-        content = first_file(answer.content) if answer.status_code == OK else None
-        if content is None:
-            raise ActionFailed(
-                Text("{path} on {node} is not a file.", path=path, node=name), code="node.not_a_file"
-            )
-        return content
+        return first_file(answer.content) if answer.status_code == OK else None
+
+    def _execute_if_running(
+        self, name: str, argv: Sequence[str], stdin: bytes
+    ) -> tuple[int, bytes, bytes] | None:
+        """Returns None if the container is off or frozen, so that only podman can reach its files.
+
+        Otherwise podman is avoided: it holds the container's lock while it waits for a stalled disk.
+        """
+        try:
+            return self.execute(name, argv, stdin, FILE_SECONDS)
+        except ActionFailed as error:
+            if error.code != "exec.not_started":
+                raise
+            return None
 
     def execute(
         self, name: str, argv: Sequence[str], stdin: bytes, timeout: float

@@ -8,14 +8,20 @@ import tarfile
 import pytest
 
 from labctl import Lab
-from labctl.base.errors import CommandFailed
+from labctl.api.terminal import transport_of
+from labctl.base.deadline import Deadline
+from labctl.base.errors import CommandFailed, TimedOut
 from labctl.base.run import run
 from labctl.base.wait import wait_until
+from labctl.lab.channel import HostPipe
+from labctl.lab.copying import CopyEndpoint, FileCopy
+from labctl.nodes.engine.base import File
 from tests.rig.driver import LABCTL, ROOT, TIMEOUT, Begun, Driver
 
 pytestmark = pytest.mark.minutes(2)
 
 LAB_FILE = "services: {node1: , node2: }\nx-lab: {cluster: {enabled: false}, storage: {driver: none}}\n"
+IS_RECEIVING = ("pgrep", "-f", "Installs the tar archive")
 # A process that is stopped as soon as it has a large file open stands for a slow copy.
 STOP_SENDER = """
 until pid=$(find /proc/[0-9]*/fd -lname /root/huge 2>/dev/null | cut -d/ -f3) && [ -n "$pid" ]; do :; done
@@ -127,14 +133,13 @@ def test_a_copy_that_is_killed_leaves_nothing(driver, lab, tmp_path):
 def test_a_copy_that_was_given_up_on_a_stalled_disk_does_not_arrive_later(driver, lab, new, tmp_path):
     node = lab.node("node2")
     with_old_file(node, "/srv/stalled")
-    is_receiving = ["pgrep", "-f", "Installs the tar archive"]
     with lab.fault("stall-disk", "node2"):
         begun = Begun(cp_line(driver, new, "node2:/srv/stalled/file"), tmp_path / "log", None)
-        node.wait_for_command(*is_receiving)
+        node.wait_for_command(*IS_RECEIVING)
         assert node.read_bytes("/etc/hostname")
         begun.signal(signal.SIGINT)
         assert begun.end() == 130
-    wait_until("the target to end", lambda: not node.run(*is_receiving, check=False).ok, timeout=TIMEOUT)
+    wait_until("the target to end", lambda: not node.run(*IS_RECEIVING, check=False).ok, timeout=TIMEOUT)
     assert has_only_old_file(node, "/srv/stalled")
 
 
@@ -171,6 +176,42 @@ def test_a_full_file_system_keeps_the_old_file(lab, tmp_path):
     with pytest.raises(CommandFailed, match="No space left"):
         node.put(tmp_path / "file", "/srv/small/full")
     assert has_only_old_file(node, "/srv/small/full")
+
+
+def test_labctls_own_files_get_their_owners_and_survive_a_power_loss(driver, lab):
+    directory = File("/srv/own", b"", 0o750, 7, 8, directory=True)
+    lab.node("node1").run("mkdir", directory.path)
+    driver.engine.node("node1").put([directory, File("/srv/own/a/file", b"new", 0o640, 9, 10)])
+    reboot(lab, "node1")
+    shown = lab.node("node1").run("stat", "--format=%a %u %g", directory.path, "/srv/own/a/file").stdout
+    assert shown.splitlines() == ["750 7 8", "640 9 10"]
+    assert lab.node("node1").read_bytes("/srv/own/a/file") == b"new"
+
+
+def test_copies_over_ssh(driver, lab, new, tmp_path):
+    """That is how virtual machines are reached. A container has an sshd, too."""
+    transport = transport_of(lab)
+
+    def over_ssh(name, argv):
+        return HostPipe(transport.command(transport.lab.with_mode("vm").node(name), argv))
+
+    def copy(source, target, seconds=TIMEOUT):
+        FileCopy(over_ssh, CopyEndpoint(*source), CopyEndpoint(*target), Deadline.fixed(seconds)).run()
+
+    new.write_bytes(content := os.urandom(3_000_000))
+    copy((None, str(new)), ("node1", "/root/it's $a"))
+    copy(("node1", "/root/it's $a"), ("node2", "/root"))
+    copy(("node2", "/root/it's $a"), (None, str(tmp_path / "back")))
+    assert (tmp_path / "back").read_bytes() == content
+    with pytest.raises(CommandFailed, match="node2: /no/where"):
+        copy((None, str(new)), ("node2", "/no/where"))
+    node = lab.node("node2")
+    with_old_file(node, "/srv/ssh")
+    (tmp_path / "back").write_text("new")
+    with lab.fault("stall-disk", "node2"), pytest.raises(TimedOut):
+        copy((None, str(tmp_path / "back")), ("node2", "/srv/ssh/file"), seconds=2)
+    wait_until("the target to end", lambda: not node.run(*IS_RECEIVING, check=False).ok, timeout=TIMEOUT)
+    assert has_only_old_file(node, "/srv/ssh")
 
 
 def test_a_mount_point_is_overwritten(lab, new):

@@ -260,7 +260,8 @@ def _unsupported_kinds(lab: LabHandle) -> dict[str, Unsupported]:
     obstacle_by_kind = {}
     with lab.engine() as engine:
         connection = LabConnection(lab.paths, lab.description(), engine)
-        running = {name for name, machine in engine.observe().items() if machine.state is State.ON}
+        machines = engine.observe_power([node.name for node in connection.lab.nodes])
+        running = {name for name, machine in machines.items() if machine.state is State.ON}
         nodes = [node for node in connection.lab.nodes if node.name in running]
         for kind in ALL:
             with suppress(LabError):  # the node does not respond

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Iterable
+from collections.abc import Collection
 from typing import Literal, get_args
 
 from labctl.api.common.exam_rules import refuse_after_submission
@@ -69,17 +69,17 @@ def _require_no_fault_against_boot(lab: LabHandle, node: str) -> None:
             )
 
 
-def states(lab: LabHandle, names: Iterable[str]) -> dict[str, State]:
+def states(lab: LabHandle, names: Collection[str]) -> dict[str, State]:
     """The power state of each node; empty if the engine does not answer."""
     try:
         with lab.engine() as engine:
-            machines = engine.observe()
+            machines = engine.observe_power(names)
     except LabError:  # the caller has a more specific error to report
         return {}
     return {name: machines[name].state if name in machines else State.MISSING for name in names}
 
 
-def report_stopped_nodes(lab: LabHandle, names: Iterable[str]) -> None:
+def report_stopped_nodes(lab: LabHandle, names: Collection[str]) -> None:
     """Tell the user which of these nodes are not running, and how to start them.
 
     The errors of podman and ssh do not say that.

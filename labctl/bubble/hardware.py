@@ -32,14 +32,12 @@ class PowerHardware:
         engine: Engine,
         iscsi_sessions: LioKeeper | None,
         cut: Callable[[Sequence[str]], None],
-        containers: Engine | None = None,
     ) -> None:
         """iscsi_sessions: those that the host keeps for the nodes with the lio driver.
 
         cut: aborts the pending disk I/O from these addresses; raises if that cannot be confirmed.
-        containers: the engine of the containers alone, which answers even if libvirt does not.
         """
-        self._settings, self._engine, self._containers = settings, engine, containers or engine
+        self._settings, self._engine = settings, engine
         self._iscsi_sessions, self._cut = iscsi_sessions, cut
         self.around_boot: Callable[[str], contextlib.AbstractContextManager[object]] = contextlib.nullcontext
 
@@ -47,8 +45,7 @@ class PowerHardware:
         return self._engine.is_on(name)
 
     def observe(self, name: str) -> ObservedMachine | None:
-        engine = self._engine if name in self._settings.machines else self._containers
-        return engine.observe().get(name)
+        return self._engine.observe_node(name)
 
     def kill(self, name: str, *, is_fenced: bool) -> None:
         if is_fenced:  # only a fenced node's last lines tell a cut network from a crash
@@ -68,6 +65,7 @@ class PowerHardware:
             timeout_factor=self._settings.pace,
             is_vm=name in self._settings.machines,
             cycled_at=cycled_at,
+            peers=self._settings.addresses,
         )
 
     def mount_disk(self, name: str) -> bool:

@@ -18,14 +18,14 @@ import time
 import traceback
 from collections.abc import Callable, Sequence
 from dataclasses import replace
-from functools import partial
+from functools import lru_cache, partial
 from pathlib import Path
 
 from labctl.base import crashes, files
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
 from labctl.base.run import python_module
-from labctl.bubble import daemon, memory_limits, stale_mounts, switch
+from labctl.bubble import daemon, memory_limits, stale_mounts, switch, workers
 from labctl.bubble.exits import exits
 from labctl.bubble.faults.base import DaemonAccess
 from labctl.bubble.faults.server import FaultServer
@@ -76,10 +76,10 @@ def main() -> int:
         from labctl.nodes.storage.lio_daemon import LioKeeper
 
         iscsi_sessions = LioKeeper(Path(settings.root) / "conf", engine, host_network_fd)
-        threading.Thread(target=iscsi_sessions.watch, args=(stop,), daemon=True).start()
+        workers.start(iscsi_sessions.watch, stop)
 
     abort_disk_io = partial(_cut_everywhere, engine) if has_vms else cut
-    hardware = PowerHardware(settings, engine, iscsi_sessions, abort_disk_io, containers)
+    hardware = PowerHardware(settings, engine, iscsi_sessions, abort_disk_io)
     write_saver = WriteSaver(paths, engine, containers.running_container, settings.machines, settings.pace)
     power_supply = PowerSupply(hardware, write_saver, containers.running_container)
     fault_server = FaultServer(paths, DaemonAccess(engine, power_supply, iscsi_sessions))
@@ -88,21 +88,15 @@ def main() -> int:
     # The tracer disconnects a container that resets itself, as if it had lost power.
     reset_tracer = ResetTracer(containers, power_supply, settings.addresses)
     on_start = partial(_on_container_start, containers, reset_tracer, settings.memory_limits or {})
-    threading.Thread(
-        target=watch_containers,
-        args=(containers, Path(settings.socket), power_supply, on_start, stop),
-        daemon=True,
-    ).start()
+    workers.start(partial(watch_containers, containers, Path(settings.socket), power_supply, on_start), stop)
     if settings.bmcs:
         threading.Thread(target=serve_bmcs, args=(paths, settings, power_supply, stop), daemon=True).start()
-    threading.Thread(target=fault_server.watch, args=(stop,), daemon=True).start()  # heals expired faults
+    workers.start(fault_server.watch, stop)  # heals expired faults
     if has_vms and SYSTEM_BUS.exists():
         from labctl.bubble import host_sleep
 
         pause = host_sleep.SleepPause(paths, engine, settings.machines, SYSTEM_BUS.parent)
-        threading.Thread(
-            target=host_sleep.watch, args=(paths.lab, pause, SYSTEM_BUS, stop), daemon=True
-        ).start()
+        workers.start(partial(host_sleep.watch, paths.lab, pause, SYSTEM_BUS), stop)
     # The sockets of `labctl power` and `labctl fault` must listen before ready.json is written.
     switch.serve(paths.power, power_supply)
     fault_server.serve()
@@ -122,11 +116,16 @@ def report_crash(paths: LabPaths, service: str, error: BaseException | None) -> 
     The daemon keeps running, because the lab would end if it exited repeatedly. `up` restarts it.
     """
     details = "".join(traceback.format_exception(error))
-    log.error("%s crashed:\n%s", service, details)
+    _log_crash(service, details)
     # A "lasting" crash is one that stays unrepaired until the daemon restarts.
     if not crashes.lasting(paths):  # the first error is the cause
         reason = error.message if isinstance(error, LabError) else f"{type(error).__name__}: {error}"
         crashes.record(paths, service, reason, details, lasting=True)
+
+
+@lru_cache(maxsize=16)  # work that is repeated may crash every second, and is logged once
+def _log_crash(service: str, details: str) -> None:
+    log.error("%s crashed:\n%s", service, details)
 
 
 def _cut_everywhere(engine: Engine, addresses: Sequence[str]) -> None:
@@ -214,7 +213,8 @@ def watch_containers(
     starts: dict[str, list[float]] = {}
 
     def started(name: str) -> None:
-        on_start(name)
+        with workers.errors_reported():
+            on_start(name)
         if name != TARGET:
             supply.notice_start(name)
 
@@ -224,7 +224,7 @@ def watch_containers(
                 log.info("%s went down with exit code %d", name, code)
                 stale_mounts.release(podman_socket)
                 threading.Timer(UNMOUNT_SECONDS, detach_orphans).start()
-                if name in engine.appliances():
+                if name == TARGET:
                     # An appliance that was stopped on purpose exits with 0, and stays off.
                     if code != 0 and _may_restart(starts.setdefault(name, [])):
                         engine.start(name)

@@ -13,7 +13,8 @@ from pathlib import Path
 
 from labctl.base.deadline import host_seconds, monotonic
 from labctl.base.errors import LabError
-from labctl.bubble import power_record
+from labctl.base.threads import finishes_within
+from labctl.bubble import power_record, workers
 from labctl.bubble.hardware import PowerHardware
 from labctl.bubble.power_record import PowerRecord
 from labctl.bubble.power_state import CHANGING, Actual, Fencing, NodePower, PowerStep
@@ -24,6 +25,7 @@ log = logging.getLogger("labctl.power")
 
 # The pause after a failed start doubles between these limits. The longer one also follows a failed init.
 RETRY_SECONDS, LONGEST_RETRY_SECONDS = 1.0, 10.0
+OBSERVE_SECONDS = 1.0  # how long a request waits for an observation
 
 
 class NodeSwitch:
@@ -51,7 +53,8 @@ class NodeSwitch:
             self.observe()
         except (LabError, OSError) as error:
             log.warning("%s: %s", self._name, error)
-        self._ensure_worker()
+        finally:
+            self._ensure_worker()
 
     def apply(self, transition: Callable[[NodePower], NodePower]) -> None:
         """Change the state, store it, and begin the work that it calls for."""
@@ -80,12 +83,27 @@ class NodeSwitch:
                     return
 
     def observe_if_outdated(self) -> None:
-        """Like observe(), but mostly without listing the machines, for which podman locks each of them."""
-        actual = self.state.actual
-        if actual in CHANGING:
-            return
-        if actual is Actual.MISSING or self._hardware.has_power(self._name) != (actual is Actual.RUNNING):
+        """Like observe(), but it asks podman only if the machine's power contradicts the state."""
+        if self._is_outdated(self.state):
             self.observe()
+
+    def catch_up(self) -> None:
+        """Like observe_if_outdated(), for a request, which must not wait for a podman that hangs.
+
+        Without an answer, a machine that has power counts as running. One that has stopped by itself also
+        does, because only its exit code tells what has to follow.
+        """
+        before = self.state
+        if not self._is_outdated(before) or finishes_within(OBSERVE_SECONDS, self.observe):
+            return
+        if self._hardware.has_power(self._name):
+            self.apply(lambda state: state.found_running() if state is before else state)
+
+    def _is_outdated(self, state: NodePower) -> bool:
+        if state.actual in CHANGING:
+            return False
+        is_running = state.actual is Actual.RUNNING
+        return state.actual is Actual.MISSING or self._hardware.has_power(self._name) != is_running
 
     def cut_power(self) -> None:
         """Cut the power if a request has asked for it, and no other thread has done so. Raises LabError."""
@@ -106,8 +124,8 @@ class NodeSwitch:
     def _ensure_worker(self) -> None:
         with self._changed:
             if self.state.next_step and not self._has_worker:
-                self._has_worker = True
                 threading.Thread(target=self._work, daemon=True).start()
+                self._has_worker = True
 
     def _work(self) -> None:
         """Take the steps that the state calls for. A step that fails is repeated until the state changes."""
@@ -121,7 +139,9 @@ class NodeSwitch:
             try:
                 self._take_step(state)
                 retry_seconds = RETRY_SECONDS
-            except (LabError, OSError) as error:
+            except Exception as error:  # noqa: BLE001 (later boots need this thread)
+                if not isinstance(error, LabError | OSError):
+                    workers.report(error)
                 self._pause(state, BootDelay.of_error(error) if state.awaits_boot else None, retry_seconds)
                 retry_seconds = min(2 * retry_seconds, LONGEST_RETRY_SECONDS)
 

@@ -47,7 +47,7 @@ class PowerSupply:
         switch = self._switch(name)
         is_waiting = switch.state.awaits_boot and switch.state.is_reported_on  # even if the engine fails
         if not is_waiting:
-            switch.observe_if_outdated()
+            switch.catch_up()
         return switch.state.is_reported_on
 
     def power_off(self, *names: str, by_bmc: bool = False) -> None:
@@ -61,14 +61,16 @@ class PowerSupply:
     def crash(self, *names: str) -> None:
         """Like power_off(), but the nodes that should be on boot again."""
         for name in names:
-            self._switch(name).observe_if_outdated()  # a VM starts and stops without an event
+            self._switch(name).catch_up()  # a VM starts and stops without an event
         self._cut_power(names, NodePower.crashed)
 
     def power_on(self, name: str, *, by_bmc: bool = False) -> None:
         """Have a node boot, unless it is running."""
         switch = self._switch(name)
         if switch.state.actual in (Actual.RUNNING, Actual.MISSING):
-            switch.observe_if_outdated()  # it may have shut down, or `up` may have recreated it
+            switch.catch_up()  # it may have shut down, or `up` may have recreated it
+        if switch.state.actual is Actual.RUNNING and not self._hardware.has_power(name):
+            self.power_off(name)  # or the later observation of its shutdown would cancel this request
         switch.apply(lambda state: state.switched_on(by_bmc=by_bmc))
 
     def hold(self, name: str) -> None:

@@ -178,5 +178,9 @@ class NodePower:
             failed_init=failed_init,
         )
 
+    def found_running(self) -> NodePower:
+        """The machine has power, although labd has not started it. An observation has to follow."""
+        return self._running(boot=None)
+
     def _running(self, boot: str | None) -> NodePower:
         return NodePower(Wanted.ON, Actual.RUNNING, boot, is_held=self.is_held)

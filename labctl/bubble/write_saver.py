@@ -59,7 +59,7 @@ class WriteSaver:
         if name not in self._vms:
             if container := self._find_container(name):
                 container.flush_shared_disks()
-        elif (machine := self._engine.observe().get(name)) and machine.state is State.ON:
+        elif (machine := self._engine.observe_power([name]).get(name)) and machine.state is State.ON:
             self._engine.node(name).run(["sync"], timeout=SECONDS)
             unsynced_writes.record(self._paths, name, Writes.SAVED)  # its journal cannot tell this
 

@@ -56,12 +56,13 @@ def gather(
     that cannot have changed.
     surroundings: identifies the state of the lab outside of its nodes. With it, the monitors also reuse
     successful connection tests, as long as neither that state nor any node changes.
-    machines: the result of engine.observe(), if the caller has just called it.
+    machines: the result of engine.observe_power(), if the caller has just called it.
     options: select the optional tests of the probe; they are passed on to probe_request().
     """
     wanted = [node for node in lab.nodes if nodes is None or node.name in nodes]
     try:
-        states = {name: machine.state for name, machine in (machines or engine.observe()).items()}
+        machines = machines or engine.observe_power([node.name for node in lab.nodes])
+        states = {name: machine.state for name, machine in machines.items()}
     except LabError as error:
         internal_failures.noted(error)
         return {node.name: ProbeFailure(node.name, "", error.message) for node in wanted}

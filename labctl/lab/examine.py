@@ -42,6 +42,7 @@ NOT_REQUESTED = Text("this test was not requested")
 class Examined:
     """The state of a lab, and the results of its checks.
 
+    machines: as Engine.observe_power() returns them.
     failure_causes: the causes of failed actions, by the name of each cluster's reference node.
     """
 
@@ -111,7 +112,7 @@ def examine_resources(engine: Engine, known: ResolvedLab, *, since: float) -> Ex
     since: how many seconds of the nodes' journals to read.
     """
     with internal_failures.raising(lab_paths(known.lab.name)):
-        machines = engine.observe()
+        machines = engine.observe_power([node.name for node in known.lab.nodes])
         facts = gather(
             engine,
             known.lab,
@@ -152,7 +153,7 @@ def _examine(engine: Engine, known: ResolvedLab, active_tests: bool, question: s
     with ThreadPool(2) as pool:
         storage_query = pool.submit(storage.look, engine, lab, until, try_it=active_tests)
         skip_reason_query = pool.submit(_reason_to_skip_outbound_test, lab, active_tests)
-        machines = engine.observe()
+        machines = engine.observe_power([node.name for node in lab.nodes])
 
         def probe(*, outside: bool) -> Facts:
             return gather(

@@ -26,7 +26,8 @@ def flush_lab(engine: Engine, lab: LabSpec, paths: LabPaths, say: ProgressCallba
 
 def flush_caches(engine: Engine, lab: LabSpec, say: ProgressCallback) -> None:
     """Flush the shared disks and the VMs' disks. A power-off flushes a container's disk by unmounting it."""
-    powered_on = [name for name, machine in engine.observe().items() if machine.state is State.ON]
+    machines = engine.observe_power([node.name for node in lab.nodes])
+    powered_on = [name for name, machine in machines.items() if machine.state is State.ON]
     say(Text("flushing the shared disks"))
     in_parallel(lambda name: try_flush_shared_disks(engine, name, say), powered_on)
     if vm_names := vms.names(lab):

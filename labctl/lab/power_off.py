@@ -63,7 +63,8 @@ def save_volatile_state(paths: LabPaths, say: ProgressCallback, warn: ProgressCa
     capture.resume_if_frozen(paths, say)
     known = resolved.known(paths)
     with closing(engine_of(paths, known)) as engine:
-        states = {name: machine.state for name, machine in engine.observe().items()}
+        machines = engine.observe_power([node.name for node in known.lab.nodes])
+        states = {name: machine.state for name, machine in machines.items()}
         running = [node for node in known.lab.nodes if states.get(node.name) is State.ON]
         _end_disk_stalls(paths, engine)
         say(Text("saving what the nodes have in memory"))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import threading
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -60,6 +60,12 @@ class FakeEngine:
     def observe(self) -> Mapping[str, ObservedMachine]:
         with self._call("observe"):
             return {name: machine for name, machine in self._machines.items() if name not in self._appliances}
+
+    def observe_node(self, name: str) -> ObservedMachine | None:
+        return self.observe().get(name)
+
+    def observe_power(self, names: Collection[str]) -> Mapping[str, ObservedMachine]:
+        return {name: machine for name, machine in self.observe().items() if name in names}
 
     def appliances(self) -> Mapping[str, ObservedMachine]:
         with self._call("appliances"):

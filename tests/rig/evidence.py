@@ -80,6 +80,9 @@ class EvidenceEngine:
             name: ObservedMachine(name, State(state)) for name, state in self.recording["machines"].items()
         }
 
+    def observe_power(self, names):
+        return self.observe()
+
     def node(self, name: str) -> EvidenceNode:
         return EvidenceNode(self, name)
 

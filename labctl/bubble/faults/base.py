@@ -62,7 +62,7 @@ class DaemonAccess:
     sessions: LioKeeper | None = None
 
     def is_running(self, node: str) -> bool:
-        machine = self.engine.observe().get(node)
+        machine = self.engine.observe_power([node]).get(node)
         return machine is not None and machine.state is State.ON
 
 
@@ -75,7 +75,9 @@ class FaultType(ABC):
     needs_running: its nodes must be powered on.
     needs_disks: the lab must have shared disks.
     lasts: it stays active until it is healed. Otherwise it is a single event.
+    cleared_by_reboot: a reboot of its nodes ends it.
     prevents_boot: its nodes cannot be powered on while it is active.
+    blocks_commands: commands in its nodes may hang while it is active, also those that heal other faults.
     fails: the checks that it fails directly; their hint is then to heal it.
     breaks: what the web page draws as broken: the nodes' links, the iSCSI target, or the fault's disk.
     drill_target: what `drill random` applies it to; None if drills do not use it.
@@ -88,7 +90,9 @@ class FaultType(ABC):
     needs_running: ClassVar[bool] = True
     needs_disks: ClassVar[bool] = False
     lasts: ClassVar[bool] = True
+    cleared_by_reboot: ClassVar[bool] = False
     prevents_boot: ClassVar[bool] = False
+    blocks_commands: ClassVar[bool] = False
     fails: ClassVar[tuple[str, ...]] = ()
     breaks: ClassVar[BrokenPart | None] = None
     drill_target: ClassVar[DrillTarget | None] = None
@@ -120,10 +124,6 @@ class FaultType(ABC):
     @abstractmethod
     def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         """Undo the fault, even a partial one. Idempotent. Raises LabError if it must be retried later."""
-
-    def cleared_by_reboot(self, fault: ActiveFault) -> bool:  # noqa: ARG002
-        """Whether a reboot of the node ends the fault."""
-        return False
 
     def survives_lab_restart(self, fault: ActiveFault) -> bool:  # noqa: ARG002
         """Whether the fault's effect remains after the whole lab was stopped."""

@@ -213,7 +213,7 @@ def _require_valid_options(kind: FaultType, fault: Fault) -> None:
 
 def _require_on(connection: LabConnection, kind: FaultType, nodes: Sequence[NodeSpec]) -> None:
     """Raise UsageError unless all of these nodes are running."""
-    machines = connection.engine.observe()
+    machines = connection.engine.observe_power([node.name for node in nodes])
     for node in nodes:
         state = machines[node.name].state if node.name in machines else State.MISSING
         if state is not State.ON:

@@ -30,6 +30,7 @@ class KillDaemon(FaultType):
     name = "kill-daemon"
     description = Text("Kill a process on the node (SIGKILL).")
     example = "kill-daemon node2 --daemon corosync"
+    cleared_by_reboot = True
     options = frozenset({"nodes", "daemon"})
     fails = (
         "daemons", "node.units", "time.source", "corosync.internal-only", "corosync.members",
@@ -70,9 +71,6 @@ class KillDaemon(FaultType):
 
     def conflicts(self, fault: Fault, other: Fault) -> bool:
         return super().conflicts(fault, other) and fault.daemon == other.daemon
-
-    def cleared_by_reboot(self, fault: ActiveFault) -> bool:  # noqa: ARG002
-        return True
 
     def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         nodes = [lab.engine.node(name) for name in fault.fault.nodes]

@@ -49,11 +49,10 @@ class Freeze(FaultType):
     name = "freeze"
     description = Text("Freeze the node; its power stays on.")
     example = "freeze node2"
+    cleared_by_reboot = True
+    blocks_commands = True
     fails = ("node.running",)
     drill_target = "node"
-
-    def cleared_by_reboot(self, fault: ActiveFault) -> bool:  # noqa: ARG002
-        return True
 
     def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         lab.power.save_writes(*fault.fault.nodes)  # it will be too late when the nodes are fenced
@@ -61,6 +60,6 @@ class Freeze(FaultType):
 
     def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         for node in fault.fault.nodes:
-            machine = lab.engine.observe().get(node)
+            machine = lab.engine.observe_power([node]).get(node)
             if machine is not None and machine.state is State.FROZEN:  # it may have been fenced
                 lab.engine.thaw(node)

@@ -193,6 +193,7 @@ class Delay(NetworkFault):
     name = "delay"
     description = Text("Delay the packets that the node sends.")
     example = "delay node2 --amount 100ms"
+    cleared_by_reboot = True
     fails = FrameFilter.fails
     drill_target = "node"
     options = frozenset({"nodes", "networks", "amount"})
@@ -224,9 +225,6 @@ class Delay(NetworkFault):
         }
         self.require_effect(connection, fault)
         return {"legs": interfaces, "milliseconds": max(1, round(delay * 1000))}
-
-    def cleared_by_reboot(self, fault: ActiveFault) -> bool:  # noqa: ARG002
-        return True
 
     def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         delay = ["netem", "delay", f"{fault.plan['milliseconds']}ms"]

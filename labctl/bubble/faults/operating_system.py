@@ -67,7 +67,7 @@ class FullDisk(LocalDiskFault):
         for name in fault.plan["machines"]:  # the nodes whose disks inject() has filled
             if lab.is_running(name):
                 lab.engine.node(name).run(["sh", "-c", FREE, FILE], timeout=SECONDS)
-            elif name in lab.engine.observe():  # otherwise it was removed, together with its disk
+            elif lab.engine.observe_power([name]):  # otherwise it was removed, together with its disk
                 raise ActionFailed(
                     Text("The disk of {node} cannot be freed until the node is running.", node=name),
                     code="fault.node_not_running",
@@ -78,6 +78,8 @@ class StallDisk(LocalDiskFault):
     name = "stall-disk"
     description = Text("Stall the node's local disk, so that fsync hangs.")
     example = "stall-disk node2"
+    cleared_by_reboot = True
+    blocks_commands = True
     fails = ("node.running", "daemons", "pcs.reach")
 
     def effect_on_host(self, connection: LabConnection, fault: Fault) -> str:
@@ -88,9 +90,6 @@ class StallDisk(LocalDiskFault):
             "The host cannot sleep while the disk is stalled. Before you suspend it, run: {command}",
             command=connection.command("heal"),
         )
-
-    def cleared_by_reboot(self, fault: ActiveFault) -> bool:  # noqa: ARG002
-        return True
 
     def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         in_parallel(lambda name: lab.engine.set_disk_stalled(name, stalled=True), fault.fault.nodes)
@@ -104,6 +103,7 @@ class Clock(FaultType):
     name = "clock"
     description = Text("Shift the node's clock.")
     example = "clock node2 --amount +5m"
+    cleared_by_reboot = True
     fails = ("time.agree",)
     options = frozenset({"nodes", "amount"})
 
@@ -114,9 +114,6 @@ class Clock(FaultType):
 
     def plan(self, connection: LabConnection, fault: Fault) -> Mapping[str, Any]:  # noqa: ARG002
         return {"step": amount.shift(fault.amount or "+5m")}
-
-    def cleared_by_reboot(self, fault: ActiveFault) -> bool:  # noqa: ARG002
-        return True
 
     def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         """Stop chrony first, or it would correct the clock."""

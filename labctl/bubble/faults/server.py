@@ -23,6 +23,7 @@ from typing import Any
 from labctl.base import daemon_socket
 from labctl.base.errors import ActionFailed, HostLacks, LabError
 from labctl.base.paths import LabPaths
+from labctl.bubble import workers
 from labctl.bubble.faults.base import DaemonAccess
 from labctl.bubble.faults.record import ActiveFault, Fault, active, fault_of, next_number, remove_record, save
 from labctl.bubble.faults.registry import KINDS
@@ -36,7 +37,10 @@ MIN_POLL_SECONDS = 0.05
 
 
 class FaultServer:
-    """Manages the faults of one lab, one request at a time."""
+    """Manages the faults of one lab, one request at a time.
+
+    Healing must not wait for podman, so podman is asked for the nodes' start times without the lock.
+    """
 
     def __init__(self, paths: LabPaths, access: DaemonAccess) -> None:
         self._paths = paths
@@ -63,19 +67,45 @@ class FaultServer:
         """Recover the records of a previous daemon, then heal faults as they expire, until stop is set."""
         with self._lock:
             for record in self._records():
-                self._recover(record)
+                with workers.errors_reported():
+                    self._recover(record)
+        # Each task has a thread, because the first may wait for podman, and the last for a node.
+        workers.start(partial(self._poll, self._forget_cleared), stop)
+        workers.start(partial(self._poll, self._unblock_expired), stop)
+        workers.keep_running(partial(self._poll, self._heal_or_maintain), stop)
+
+    def _poll(self, task: Callable[[], None], stop: threading.Event) -> None:
         while not stop.wait(self._poll_interval()):
+            task()
+
+    def _heal_or_maintain(self) -> None:
+        with self._lock:
+            for record in self._records():
+                if record.left == 0 or record.stage == "ending":
+                    # Its time is up, or an earlier attempt to heal it has failed.
+                    self._try_heal(record)
+                else:
+                    # Reapply it if necessary, e.g. to the new bridge ports of a restarted node.
+                    self._call_fault_hook(record, KINDS[record.fault.kind].maintain)
+
+    def _forget_cleared(self) -> None:
+        for record in filter(self._is_cleared, self._records()):
             with self._lock:
-                for record in self._records():
-                    # A reboot of its nodes may have ended the fault already.
-                    if self._is_cleared(record):
-                        remove_record(self._paths, record)
-                    elif record.left == 0 or record.stage == "ending":
-                        # Its time is up, or an earlier attempt to heal it has failed.
-                        self._try_heal(record)
-                    else:
-                        # Reapply it if necessary, e.g. to the new bridge ports of a restarted node.
-                        self._call_fault_hook(record, KINDS[record.fault.kind].maintain)
+                remove_record(self._paths, record)
+
+    def _unblock_expired(self) -> None:
+        if self._lock.locked():  # otherwise _heal_or_maintain() does it
+            self._unblock_nodes(lambda record: record.left == 0)
+
+    def _unblock_nodes(self, is_due: Callable[[ActiveFault], bool]) -> None:
+        """Undo those of the due faults that block commands. Their records stay until they are healed.
+
+        This takes no lock, because its holder may be waiting for such a command.
+        """
+        for record in self._in_effect():
+            kind = KINDS[record.fault.kind]
+            if kind.blocks_commands and is_due(record):
+                self._call_fault_hook(record, kind.heal)
 
     @contextlib.contextmanager
     def booting(self, node: str) -> Iterator[None]:
@@ -103,10 +133,11 @@ class FaultServer:
     def _call_fault_hook(
         self, record: ActiveFault, action: Callable[[ActiveFault, DaemonAccess], None]
     ) -> None:
-        try:
-            action(record, self._access)
-        except (LabError, OSError) as error:
-            log.info("could not maintain %s: %s", record.id, error)
+        with workers.errors_reported():  # one fault must not stop the others, or a boot
+            try:
+                action(record, self._access)
+            except (LabError, OSError) as error:
+                log.info("could not maintain %s: %s", record.id, error)
 
     def _recover(self, record: ActiveFault) -> None:
         """Resume, heal or discard a fault that a previous daemon has recorded."""
@@ -130,7 +161,7 @@ class FaultServer:
 
     def _is_cleared(self, record: ActiveFault) -> bool:
         """Whether a reboot of all affected nodes has ended the fault."""
-        if not record.machines or not KINDS[record.fault.kind].cleared_by_reboot(record):
+        if not record.machines or not KINDS[record.fault.kind].cleared_by_reboot:
             return False
         try:
             start_times = self._start_times(record.fault)
@@ -140,17 +171,21 @@ class FaultServer:
         return all(start_times.get(name) != started for name, started in record.machines.items())
 
     def _start_times(self, fault: Fault) -> dict[str, str]:
-        machines = self._access.engine.observe()
-        return {name: machines[name].started for name in fault.nodes if name in machines}
+        machines = filter(None, map(self._access.engine.observe_node, fault.nodes))
+        return {machine.name: machine.started for machine in machines}
 
     def handle(self, request: Mapping[str, Any]) -> tuple[ActiveFault, ...]:
         """Execute a request and return the faults that it affected. Raises LabError.
 
         The request is {"do": "inject", "fault": …, "plan": …} or {"do": "heal", "ids": […]}.
         """
+        if request["do"] == "inject":
+            fault = fault_of(request["fault"])
+            start_times = self._start_times(fault) if KINDS[fault.kind].cleared_by_reboot else {}
+            with self._lock:
+                return (self._inject(fault, request["plan"], start_times),)
+        self._unblock_nodes(lambda record: record.id in request["ids"])
         with self._lock:
-            if request["do"] == "inject":
-                return (self._inject(fault_of(request["fault"]), request["plan"]),)
             to_heal = [record for record in self._records() if record.id in request["ids"]]
             outcomes = [self._try_heal(record) for record in to_heal]  # an error message, or "" if healed
             errors = [message for message in outcomes if message]
@@ -158,7 +193,7 @@ class FaultServer:
             raise ActionFailed(errors[0], details="\n".join(errors[1:]), code="fault.heal_pending")
         return tuple(to_heal)
 
-    def _inject(self, fault: Fault, plan: Mapping[str, Any]) -> ActiveFault:
+    def _inject(self, fault: Fault, plan: Mapping[str, Any], start_times: Mapping[str, str]) -> ActiveFault:
         """Inject the fault, and roll it back on failure. Raises LabError.
 
         plan: the data that the client has prepared for the kind's inject() and heal().
@@ -171,7 +206,7 @@ class FaultServer:
             ends=None,
             plan=plan,
             boot=self._boot,
-            machines=self._start_times(fault) if fault.nodes else {},
+            machines=start_times,
         )
         # Record it first, so that a restarted daemon can undo a partial injection.
         save(self._paths, record)

@@ -42,7 +42,7 @@ class BootGate:
         timeout_factor: float,
         is_vm: bool,
         cycled_at: float | None = None,
-        peers: Collection[str] | None = None,
+        peers: Collection[str],
     ) -> None:
         """Prepare to delay one start of a node until its cluster is ready for it to rejoin.
 
@@ -50,7 +50,7 @@ class BootGate:
         longer than that.
         cycled_at: monotonic() when the node's BMC cut its power, if the BMC has also powered it on again. No
         fence agent is then still waiting to see it off.
-        peers: the only nodes to ask (default: all).
+        peers: the only nodes to ask.
         """
         self._engine, self._name, self._addresses = engine, name, frozenset(addresses)
         self._peers, self._timeout_factor = peers, timeout_factor
@@ -69,9 +69,10 @@ class BootGate:
         """
         is_overdue = self._fencing_deadline.expired
         try:
-            running = [name for name, machine in self._engine.observe().items() if machine.state is State.ON]
+            machines = self._engine.observe_power([self._name, *self._peers])
         except LabError as error:
             return None if is_overdue else BootDelay.of_error(error)
+        running = [name for name, machine in machines.items() if machine.state is State.ON]
         peer, is_member = _peer_to_ask(self._peers_among(running), self._addresses)
         # No other node runs corosync, so there is no cluster to wait for.
         if peer is None:
@@ -119,8 +120,7 @@ class BootGate:
         return self._name in running and _member_states(self._engine.node(self._name)) is not None
 
     def _peers_among(self, running: Iterable[str]) -> list[NodeAccess]:
-        others = [name for name in running if name != self._name]
-        return [self._engine.node(name) for name in others if self._peers is None or name in self._peers]
+        return [self._engine.node(name) for name in running if name != self._name]
 
 
 def poll_seconds(delay: BootDelay) -> float:

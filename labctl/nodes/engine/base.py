@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import hashlib
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from enum import StrEnum
 from pathlib import Path
@@ -163,6 +163,14 @@ class Engine(Protocol):
 
     def appliances(self) -> Mapping[str, ObservedMachine]:
         """Every appliance of this lab by name; missing ones are absent."""
+        ...
+
+    def observe_node(self, name: str) -> ObservedMachine | None:
+        """Like observe(), for one node. It does not wait for other containers that podman has locked."""
+        ...
+
+    def observe_power(self, names: Collection[str]) -> Mapping[str, ObservedMachine]:
+        """Like observe(), for these nodes, but only the state is certain to be set. podman is not asked."""
         ...
 
     def create(self, lab: LabSpec, node: NodeSpec, image: str, files: Sequence[File]) -> None:

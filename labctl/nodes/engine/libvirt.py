@@ -9,7 +9,7 @@ from __future__ import annotations
 import contextlib
 import json
 import shutil
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -60,6 +60,12 @@ class LibvirtEngine(LibvirtConnection):
 
     def observe(self) -> Mapping[str, ObservedMachine]:
         return self._list_vms(domain.NODE)
+
+    def observe_node(self, name: str) -> ObservedMachine | None:
+        return self.observe().get(name)
+
+    def observe_power(self, names: Collection[str]) -> Mapping[str, ObservedMachine]:
+        return {name: machine for name, machine in self.observe().items() if name in names}
 
     def appliances(self) -> Mapping[str, ObservedMachine]:
         return self._list_vms(domain.APPLIANCE)

@@ -34,6 +34,14 @@ class MixedEngine:
     def appliances(self) -> Mapping[str, ObservedMachine]:
         return {**self._containers.appliances(), **self._vms.appliances()}
 
+    def observe_node(self, name: str) -> ObservedMachine | None:
+        return self._engine_for(name).observe_node(name)
+
+    def observe_power(self, names: Collection[str]) -> Mapping[str, ObservedMachine]:
+        containers = self._containers.observe_power([name for name in names if name not in self._vm_names])
+        vms = [name for name in names if name in self._vm_names]
+        return {**containers, **(self._vms.observe_power(vms) if vms else {})}
+
     def create(self, lab: LabSpec, node: NodeSpec, image: str, files: Sequence[File]) -> None:
         self._engine_for(node.name).create(lab, node, image, files)
 

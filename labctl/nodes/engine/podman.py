@@ -11,8 +11,8 @@ import functools
 import io
 import json
 import os
+import re
 import shlex
-import signal
 import threading
 from collections.abc import Callable, Collection, Mapping, Sequence
 from pathlib import Path
@@ -22,7 +22,9 @@ from labctl.base import internal_failures
 from labctl.base.context import Cancellation, current
 from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import ActionFailed, HostLacks, LabError, TimedOut
+from labctl.base.paths import LabPaths
 from labctl.base.text import Text
+from labctl.base.threads import finishes_within
 from labctl.guest import scripts
 from labctl.host import shared_paths
 from labctl.host.limits import out_of_reach
@@ -30,11 +32,12 @@ from labctl.nodes.engine import container, container_command, node_disk
 from labctl.nodes.engine.archive import first_file, incomplete_read, pack
 from labctl.nodes.engine.base import RELEASE_PCSD, Appliance, File, ObservedMachine, State
 from labctl.nodes.engine.container import LABEL_APPLIANCE, LABEL_LAB, LABEL_SPEC
+from labctl.nodes.engine.container_storage import StoredContainer, stored_containers
 from labctl.nodes.engine.guest_files import cluster_timeout_files, peer_files, timeout_files
 from labctl.nodes.engine.handle import EngineNode
 from labctl.nodes.engine.node_disk import INSIDE, DiskSettings, NodeDisk
 from labctl.nodes.engine.podman_api import Api, reason_of
-from labctl.nodes.engine.running_container import RunningContainer
+from labctl.nodes.engine.running_container import RunningContainer, await_exit
 
 if TYPE_CHECKING:
     from labctl.labfile.model import LabSpec, NodeSpec
@@ -47,10 +50,12 @@ INCOMPLETE_SUFFIX = "_making"
 STATES = {"running": State.ON, "paused": State.FROZEN, "stopping": State.ON}
 INITIALIZED = "initialized"  # after podman-init(1): it has its network, but runs nothing yet
 # HTTP statuses of libpod's API. It answers NOT_MODIFIED if the container already has the requested state.
-OK, NOT_MODIFIED, BAD_REQUEST, NOT_FOUND, CONFLICT, SERVER_ERROR = 200, 304, 400, 404, 409, 500
+OK, NOT_MODIFIED, NOT_FOUND, SERVER_ERROR = 200, 304, 404, 500
 FILE_SECONDS = 60.0
 NOT_A_FILE = 66
 READ_FILE = f'[ -f "$1" ] || exit {NOT_A_FILE}; exec cat -- "$1"'
+EXIT_SECONDS = 20.0
+UNPAUSE_SECONDS = 2.0
 
 
 class PodmanEngine:
@@ -85,7 +90,6 @@ class PodmanEngine:
         self._diagnosis_lock = threading.Lock()
         self._find_proc = proc
         self._known_proc: Path | None = None
-        self._pids: dict[str, int] = {}  # PID 1 of each running container, by name, as last listed
         self._creation_lock = threading.Lock()
         self.timeout_factor = timeout_factor
 
@@ -97,13 +101,30 @@ class PodmanEngine:
     def appliances(self) -> Mapping[str, ObservedMachine]:
         return self._machines(appliances=True)
 
-    def _machines(self, *, appliances: bool) -> Mapping[str, ObservedMachine]:
+    def observe_node(self, name: str) -> ObservedMachine | None:
+        return self._machines(appliances=False, only=name).get(name)
+
+    def observe_power(self, names: Collection[str]) -> Mapping[str, ObservedMachine]:
+        machines = {}
+        for name in names:
+            if running := self.running_container(name):
+                machines[name] = ObservedMachine(name, State.FROZEN if running.is_frozen else State.ON)
+            elif name in self._stored_containers():
+                machines[name] = ObservedMachine(name, State.OFF)
+        return machines
+
+    def _machines(self, *, appliances: bool, only: str = "") -> Mapping[str, ObservedMachine]:
         """Return the lab's nodes by name; with `appliances`, its other machines, such as the iSCSI target.
 
-        Containers whose creation has not finished are omitted.
+        Containers whose creation has not finished are omitted. podman locks each container that it lists.
+        only: the name of the only container to list.
         """
+        filters = {"label": [f"{LABEL_LAB}={self._lab}", *([LABEL_APPLIANCE] if appliances else [])]}
+        if only:
+            filters["name"] = [f"^{re.escape(only)}$"]
+        query = {"all": "true", "filters": json.dumps(filters)}
         machines = {}
-        for item in self._list_containers():
+        for item in self._api.call("GET", "/containers/json", params=query).json() or ():
             name = item["Names"][0]
             labels = item.get("Labels") or {}
             is_appliance = LABEL_APPLIANCE in labels
@@ -294,61 +315,31 @@ class PodmanEngine:
     # -- power ----------------------------------------------------------------------------
 
     def is_on(self, name: str) -> bool:
-        return self._state(name) in STATES
+        return self.running_container(name) is not None
 
-    def running_container(self, name: str) -> RunningContainer | None:
-        """The current boot of a container, frozen or not; None if it is off."""
-        return self._container(name, STATES)
-
-    def _container(self, name: str, states: Collection[str]) -> RunningContainer | None:
-        """Return the container's current boot if podman reports one of these states; otherwise None."""
-        document = self._inspect(name)
-        if document is None or document["State"]["Status"] not in states:
+    def running_container(self, name: str, *, or_initialized: bool = False) -> RunningContainer | None:
+        """The current boot of a container, as RunningContainer.find() returns it. podman is not asked."""
+        root, stored = self._root(), self._stored_container(name)
+        if stored is None:
             return None
-        proc = self._proc_directory()
-        return RunningContainer.of(document, proc.parent if proc else INSIDE, self._disk(name))
+        return RunningContainer.find(stored, root, self._disk(name), or_initialized=or_initialized)
+
+    def _stored_container(self, name: str) -> StoredContainer | None:
+        # podman renames a container first in its database, and may have been killed before its storage.
+        containers = self._stored_containers()
+        return containers.get(name) or containers.get(f"{name}{INCOMPLETE_SUFFIX}")
+
+    def _stored_containers(self) -> Mapping[str, StoredContainer]:
+        return stored_containers(LabPaths(self._lab, self._socket.parent))
 
     def power_off(self, name: str) -> None:
-        """Kill a container as a power cut would, and wait until it has stopped."""
-        running = self.running_container(name)
-        if running is None:
-            return
-        # A dying process could hang while it unmounts a shared disk, so the mounts are kept until the end.
-        with running.mounts_kept():
-            # If the container's cgroup cannot be killed as a whole, kill its PID 1 instead.
-            if not running.cut_power():
-                self._kill_init(name)
-            self._wait_off(name)
-
-    def _kill_init(self, name: str) -> None:
-        """Kill the node's PID 1. The kernel then kills its whole PID namespace, even if it is frozen."""
-        answer = self._api.call(
-            "POST",
-            f"/containers/{name}/kill",
-            params={"signal": "KILL"},
-            accept=(NOT_FOUND, CONFLICT, SERVER_ERROR),
-        )
-        was_refused = answer.status_code >= BAD_REQUEST
-        document = self._inspect(name) if was_refused else None
-        if document and document["State"]["Status"] == "paused":
-            # podman refuses to signal a paused container, and unpausing it would let it write again.
-            self._kill_frozen(name, int(document["State"]["Pid"]))
-
-    def _kill_frozen(self, name: str, pid: int) -> None:
-        """Kill a frozen node's PID 1 without podman. Its process id is valid only inside the bubble."""
-        if not _is_inside_bubble():
-            raise ActionFailed(
-                Text("podman cannot power off {node} while it is paused.", node=name), code="power.failed"
-            )
-        os.kill(pid, signal.SIGKILL)
-
-    def _wait_off(self, name: str) -> None:
-        self._api.call(
-            "POST",
-            f"/containers/{name}/wait",
-            params={"condition": ["stopped", "exited"], "interval": "20ms"},
-            timeout=20,
-        )
+        """Kill a container as a power cut would, and wait until it has stopped. podman is not asked."""
+        with contextlib.ExitStack() as until_exit:
+            if running := self.running_container(name):
+                until_exit.enter_context(running.mounts_kept())
+                running.cut_power()
+            if stored := self._stored_container(name):  # it may also have exited a moment ago
+                await_exit(name, stored, self._root(), Deadline(EXIT_SECONDS, self))
 
     def power_on(self, name: str) -> None:
         """Start a node again after a power-off or a reboot. Its pcsd need not wait for a new cluster."""
@@ -366,16 +357,24 @@ class PodmanEngine:
             running.set_silent(silent=True)
 
     def thaw(self, name: str) -> None:
-        if running := self.running_container(name):
+        """Let a paused container continue, even if podman hangs. It then executes the request later."""
+
+        def unpause() -> None:
+            with contextlib.closing(self._api):  # this thread's connection
+                self._api.call("POST", f"/containers/{name}/unpause")
+
+        running = self.running_container(name)
+        if running:
             running.set_silent(silent=False)
-        self._api.call("POST", f"/containers/{name}/unpause")
+        if not finishes_within(UNPAUSE_SECONDS, unpause) and running:
+            running.thaw()
 
     def set_carrier(self, name: str, network: str, *, present: bool) -> None:
         if running := self.running_container(name):
             running.set_carrier(container.bridge_name(network), present=present)
 
     def port(self, name: str, interface: str, network: str) -> str | None:  # noqa: ARG002 (one per network)
-        connected = self._container(name, (*STATES, INITIALIZED))
+        connected = self.running_container(name, or_initialized=True)
         return connected.port(container.bridge_name(network)) if connected else None
 
     def create_ports(self, name: str) -> None:
@@ -392,15 +391,8 @@ class PodmanEngine:
 
     def _run_directory(self, name: str) -> Path | None:
         """Return the host's path to a container's /run; None if the container is not running."""
-        # This is the /proc of the lab's PID namespace, in which podman's process ids are valid.
-        proc = self._proc_directory()
-        if proc is None:
-            return None
-        is_pid_current = (proc / str(self._pids.get(name))).exists()
-        if not is_pid_current:
-            self._list_containers()  # this updates self._pids
-        pid = self._pids.get(name)
-        return proc / f"{pid}/root/run" if pid else None
+        running = self.running_container(name) if self._proc_directory() else None
+        return running.root / f"proc/{running.pid}/root/run" if running else None
 
     def put(self, name: str, files: Sequence[File]) -> None:
         """Write files into a container. Raises ActionFailed, TimedOut."""
@@ -503,8 +495,8 @@ class PodmanEngine:
 
         A failed command alone is no proof, because a node that is going down also refuses commands.
         """
-        directory = self._run_directory(name)
-        is_alive = directory and os.access(directory, os.F_OK) and self._state(name) == "running"
+        running, directory = self.running_container(name), self._run_directory(name)
+        is_alive = running and not running.is_frozen and directory and os.access(directory, os.F_OK)
         # _diagnose() runs the test container, and returns an error if the host is the cause.
         if is_alive and (host_error := self._diagnose()):
             failure = ActionFailed(
@@ -538,16 +530,6 @@ class PodmanEngine:
 
     def close(self) -> None:
         self._api.close()
-
-    def _list_containers(self) -> list[dict[str, Any]]:
-        """Return podman's list of the lab's containers, and record the process ids of the running ones."""
-        filters = json.dumps({"label": [f"{LABEL_LAB}={self._lab}"]})
-        listed: list[dict[str, Any]] | None = self._api.call(
-            "GET", "/containers/json", params={"all": "true", "filters": filters}
-        ).json()
-        running = (item for item in listed or () if item["State"] == "running")
-        self._pids = {item["Names"][0]: item.get("Pid", 0) for item in running}
-        return listed or []
 
     def _inspect(self, name: str) -> dict[str, Any] | None:
         answer = self._api.call("GET", f"/containers/{name}/json", accept=(NOT_FOUND,))

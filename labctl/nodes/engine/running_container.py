@@ -1,6 +1,6 @@
-"""Cuts the power of a running container, blocks its traffic and unplugs its cables, which podman cannot do.
+"""Finds a running container, cuts its power, blocks its traffic and unplugs its cables.
 
-Nothing here calls podman, which holds a container's lock while it waits for the container to exit.
+Nothing here calls podman, which may hold a container's lock for any length of time (ADR 85).
 """
 
 from __future__ import annotations
@@ -10,21 +10,29 @@ import json
 import logging
 import os
 import re
-from collections.abc import Iterator, Mapping
+import signal
+from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Self
 
 from labctl.base import files
+from labctl.base.deadline import Deadline
 from labctl.base.errors import LabError
 from labctl.base.run import run
+from labctl.base.text import Text
+from labctl.base.wait import wait_until
+from labctl.host.containers_conf import LAB_TMP_DIR
+from labctl.nodes.engine.container_storage import StoredContainer
 from labctl.nodes.engine.node_disk import INSIDE, NodeDisk
+from labctl.nodes.engine.runtime_container import RUN_ROOT, has_started
 
 log = logging.getLogger(__name__)
 
 IP_SECONDS = 10.0
 FLUSH_SECONDS = 60.0
 CGROUPS = Path("sys/fs/cgroup")
+EXIT_FILES = LAB_TMP_DIR.relative_to("/") / "exits"  # --exit-dir of conmon(8)
 # States of a bridge port: bridge(8). The kernel would enable a disabled port again while it has a carrier.
 PORT_LISTENING, PORT_FORWARDING = 1, 3
 
@@ -34,35 +42,51 @@ class RunningContainer:
     """One boot of a container.
 
     pid: the process id of its init, in the bubble's PID namespace.
-    netns: the name of its network namespace, as in ip-netns(8).
     root: the bubble's root directory, as this process sees it.
     disk: None if its files are on the host's file system.
-    image_layers: the directories below its writable layer, as this process sees them.
     """
 
-    id: str
+    stored: StoredContainer
     pid: int
-    netns: str
     root: Path
     disk: NodeDisk | None = None
-    image_layers: tuple[Path, ...] = ()
 
     @classmethod
-    def of(cls, inspected: Mapping[str, Any], root: Path, disk: NodeDisk | None = None) -> Self:
-        """Create it from the output of podman-container-inspect(1)."""
-        netns = Path(inspected["NetworkSettings"]["SandboxKey"]).name
-        lower_directories = (inspected["GraphDriver"]["Data"] or {}).get("LowerDir", "").split(":")
-        image_layers = tuple(root / directory.lstrip("/") for directory in lower_directories if directory)
-        return cls(inspected["Id"], int(inspected["State"]["Pid"]), netns, root, disk, image_layers)
+    def find(
+        cls,
+        stored: StoredContainer,
+        root: Path,
+        disk: NodeDisk | None = None,
+        *,
+        or_initialized: bool = False,
+    ) -> Self | None:
+        """Return the container's current boot, frozen or not; None if it is off.
+
+        or_initialized: also return it after podman-init(1), when it has its network but runs nothing yet.
+        """
+        # A container that is off keeps its pid file, and one that starts may have an empty one.
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError, ValueError):
+            pid = int((_run_directory(stored, root) / "pidfile").read_bytes())
+            if _has_processes(stored, root) and (or_initialized or has_started(root / f"proc/{pid}")):
+                return cls(stored, pid, root, disk)
+        return None
 
     @property
     def cgroup_name(self) -> Path:
         """Its cgroup, relative to the bubble's."""
-        return Path(f"libpod_parent/libpod-{self.id}")
+        return _cgroup_name(self.stored)
 
     @property
     def _cgroup(self) -> Path:
         return self.root / CGROUPS / self.cgroup_name
+
+    @property
+    def is_frozen(self) -> bool:
+        return files.read(self._cgroup / "cgroup.freeze") == "1"
+
+    def thaw(self) -> None:
+        with contextlib.suppress(OSError):  # it has exited
+            (self._cgroup / "cgroup.freeze").write_text("0")
 
     def flush_shared_disks(self) -> None:
         """Sync the file systems that the node has mounted from its disks. Raises LabError, OSError.
@@ -84,36 +108,33 @@ class RunningContainer:
     @contextlib.contextmanager
     def halted(self) -> Iterator[None]:
         """Freeze the container's processes for the block, which cuts its power. This takes no time."""
-        freezer = self._cgroup / "cgroup.freeze"
         with contextlib.suppress(OSError):  # it has exited
-            freezer.write_text("1")
+            (self._cgroup / "cgroup.freeze").write_text("1")
         try:
             yield
         finally:
-            with contextlib.suppress(OSError):
-                freezer.write_text("0")
+            self.thaw()
 
-    def cut_power(self) -> bool:
+    def cut_power(self) -> None:
         """Simulate a power cut: freeze the container, disconnect it, and kill all its processes at once.
 
         Frozen, no process notices the lost links or the end of another. Disconnected, the container cannot
         tell its peers that its connections are closed, just like a server without power.
-        Returns False if the processes are still alive, as on Linux before 5.14, which lacks cgroup.kill.
         """
-        if not (self._cgroup / "cgroup.kill").exists():
-            if self._cgroup.exists():  # otherwise self.root does not lead to the lab's namespaces
-                self._disconnect()
-            return False
-        try:
-            (self._cgroup / "cgroup.freeze").write_text("1")
+        with self.halted():
             self._disconnect()
+            with contextlib.suppress(OSError):  # it has exited
+                self._kill()
+
+    def _kill(self) -> None:
+        if (self._cgroup / "cgroup.kill").exists():  # since Linux 5.14
             (self._cgroup / "cgroup.kill").write_text("1")
-        except OSError:
-            return False
-        finally:
-            with contextlib.suppress(OSError):  # podman may have removed it already
-                (self._cgroup / "cgroup.freeze").write_text("0")
-        return True
+            return
+        # These files have the process ids of the reader's namespace, and 0 for a process outside of it.
+        for listing in self._cgroup.rglob("cgroup.procs"):
+            for pid in filter(None, map(int, files.read(listing).split())):
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
 
     def _disconnect(self) -> None:
         """Take the container's network ports down and off their bridges, and cut its disk's power.
@@ -124,9 +145,16 @@ class RunningContainer:
             if commands := [f"link set {port} down nomaster\n" for port in self._ports()]:
                 self._ip("-force", "-batch", "-", stdin="".join(commands))
         except LabError as error:  # fencing must succeed all the same
-            log.warning("cannot disconnect container %.12s before killing it: %s", self.id, error)
+            log.warning("cannot disconnect container %.12s before killing it: %s", self.stored.id, error)
         if self.disk:
-            self.disk.cut_power(self.image_layers)
+            self.disk.cut_power(self._image_layers())
+
+    def _image_layers(self) -> list[Path]:
+        try:
+            return self.stored.image_layers(self.root)
+        except (OSError, ValueError, KeyError) as error:  # fencing must succeed all the same
+            log.warning("cannot find the image of container %.12s: %r", self.stored.id, error)
+            return []
 
     def port(self, bridge: str) -> str | None:
         return next((port for port, link in self._ports().items() if link["master"] == bridge), None)
@@ -152,7 +180,7 @@ class RunningContainer:
         # List the links first, because only then does the kernel assign ids to their peers' namespaces.
         links = json.loads(self._ip("-json", "link", "show", "type", "veth"))
         namespaces = json.loads(self._ip("-json", "netns", "list-id"))
-        container_ids = [namespace["nsid"] for namespace in namespaces if namespace.get("name") == self.netns]
+        container_ids = [entry["nsid"] for entry in namespaces if self._has_netns(entry.get("name", ""))]
         ports = {}
         for link in links:
             is_on_bridge = "master" in link
@@ -160,6 +188,13 @@ class RunningContainer:
             if is_on_bridge and leads_to_container:
                 ports[link["ifname"]] = link
         return ports
+
+    def _has_netns(self, name: str) -> bool:
+        """Whether the container is in the network namespace with this name (ip-netns(8))."""
+        try:
+            return (self.root / "run/netns" / name).samefile(self.root / f"proc/{self.pid}/ns/net")
+        except OSError:  # either container has exited
+            return False
 
     def _ip(self, *arguments: str, stdin: str = "") -> str:
         """Run ip(8) inside the bubble, and return its output."""
@@ -176,12 +211,41 @@ class RunningContainer:
         do_exit() runs last in, first out). If that is the FUSE server of a shared disk, it waits for itself.
         """
         with contextlib.ExitStack() as descriptors:
-            # Without the cgroup, self.root does not lead to the lab, and the pid is another process's.
-            if self._cgroup.exists():
-                with contextlib.suppress(OSError):
-                    namespace = os.open(self.root / f"proc/{self.pid}/ns/mnt", os.O_RDONLY)
-                    descriptors.callback(os.close, namespace)
+            with contextlib.suppress(OSError):  # it has exited
+                namespace = os.open(self.root / f"proc/{self.pid}/ns/mnt", os.O_RDONLY)
+                descriptors.callback(os.close, namespace)
             yield
+
+
+def await_exit(name: str, stored: StoredContainer, root: Path, deadline: Deadline) -> None:
+    """Wait until a container is off, and podman's next answer will say so. Raises TimedOut.
+
+    podman learns of an exit from a file that the container's monitor writes. It removes that file in its
+    cleanup, after which the monitor exits.
+    """
+
+    def has_exited() -> bool:
+        if RunningContainer.find(stored, root):
+            return False
+        if _has_processes(stored, root):  # it is only initialized
+            return True
+        monitor = files.read(_run_directory(stored, root) / "conmon.pid")
+        is_monitored = stored.id in files.read(root / f"proc/{monitor or 0}/cmdline")
+        return not is_monitored or (root / EXIT_FILES / stored.id).exists()
+
+    wait_until(Text("the processes of {node} to exit", node=name), has_exited, timeout=deadline, every=0.01)
+
+
+def _run_directory(stored: StoredContainer, root: Path) -> Path:
+    return root / RUN_ROOT.relative_to("/") / f"overlay-containers/{stored.id}/userdata"
+
+
+def _cgroup_name(stored: StoredContainer) -> Path:
+    return Path(f"libpod_parent/libpod-{stored.id}")
+
+
+def _has_processes(stored: StoredContainer, root: Path) -> bool:
+    return "populated 1" in files.read(root / CGROUPS / _cgroup_name(stored) / "cgroup.events")
 
 
 def _relative_path(field: bytes) -> str:

@@ -76,7 +76,7 @@ class RuntimeContainer:
         if options["-n"] != name:
             return None
         bundle, pid_file = (root / options[path].lstrip("/") for path in ("-b", "-p"))
-        if not _has_started(_process(root, pid_file)):
+        if not has_started(_process(root, pid_file)):
             return None
         in_namespace = re.match(r":([^:]+):", files.read(conmon / "attr/apparmor/current"))
         return cls(
@@ -112,7 +112,7 @@ def _process(root: Path, pid_file: Path) -> Path:
     return root / f"proc/{int(pid_file.read_bytes())}"
 
 
-def _has_started(init: Path) -> bool:
+def has_started(init: Path) -> bool:
     """Whether a container's first process has executed its program.
 
     After podman-init(1) it is still a fork of the runtime. That would accept a command, although the node is

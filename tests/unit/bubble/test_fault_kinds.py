@@ -6,6 +6,7 @@ import threading
 import time
 from collections.abc import Iterator
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 
@@ -297,6 +298,35 @@ def test_a_failed_heal_is_retried_and_logged_once(
         assert [fault.trouble for fault in active(connection.paths)] == ["no"]
     wait_until("its end", lambda: not active(connection.paths), timeout=20)
     assert len([line for line in caplog.messages if "cannot be healed" in line]) == 1
+
+
+@pytest.mark.parametrize("seconds", [None, 0.5], ids=["heal", "expiry"])
+def test_a_stall_ends_while_another_fault_waits_for_the_disk(
+    connection, engine, server, monkeypatch, seconds
+):
+    is_writable = threading.Event()
+    engine.strict, engine.with_disks = False, {"node1"}
+    full = client.inject(connection, Fault("full-disk", ("node1",)))
+    monkeypatch.setattr(engine, "set_disk_stalled", lambda _, stalled: stalled or is_writable.set())
+    monkeypatch.setattr(engine, "node", lambda _: Mock(run=lambda *_, **__: is_writable.wait(120)))
+    client.inject(connection, Fault("stall-disk", ("node1",), seconds=seconds))
+    ids = [full.id] if seconds else []
+    threading.Thread(target=client.heal, args=(connection.paths, ids), daemon=True).start()
+    wait_until("both to end", lambda: not active(connection.paths), timeout=30)
+
+
+def test_a_fault_expires_after_an_unexpected_error_of_the_daemon(connection, engine, server, monkeypatch):
+    crashes = []
+    monkeypatch.setattr(threading, "excepthook", crashes.append)
+    with monkeypatch.context() as patch:
+        patch.setattr(type(kind_of("power-off")), "maintain", Mock(side_effect=KeyError("unexpected")))
+        client.inject(connection, Fault("power-off", ("node1",)))
+        wait_until("the report", lambda: crashes, timeout=30)
+        with server.booting("node2"):
+            client.inject(connection, Fault("freeze", ("node2",), seconds=0.1))
+        wait_until("the expiry", lambda: len(active(connection.paths)) == 1, timeout=30)
+        client.heal(connection.paths)
+    assert crashes[0].exc_type is KeyError
 
 
 def test_a_power_failure_lasts(connection: LabConnection, power: Power, server: FaultServer) -> None:

@@ -370,6 +370,47 @@ def test_nothing_that_a_node_waits_for_delays_another(start_daemon, engine, acti
     await_boot(engine)
 
 
+@pytest.mark.parametrize("method", ["observe", "power_on"])
+def test_an_unexpected_error_is_reported_and_ends_no_later_boot(supply, engine, monkeypatch, method):
+    crashes = []
+    monkeypatch.setattr(threading, "excepthook", crashes.append)
+    engine.failures[method] = KeyError("unexpected")
+    supply.cycle("node1")
+    wait_until("the report", lambda: crashes, timeout=30)
+    engine.failures.clear()
+    await_boot(engine)
+    supply.cycle("node1")
+    await_boot(engine)
+    assert crashes[0].exc_type is KeyError
+
+
+@pytest.fixture
+def podman_answers(engine, supply, monkeypatch):
+    """An event. Until it is set, only a machine's power can be observed."""
+    answers, observe_node = threading.Event(), engine.observe_node
+    monkeypatch.setattr(node_switch, "OBSERVE_SECONDS", 0.05)
+    monkeypatch.setattr(engine, "observe_node", lambda name: answers.wait(60) and observe_node(name))
+    yield answers
+    answers.set()
+
+
+def test_a_node_that_started_unobserved_is_not_reported_off(supply, engine, podman_answers):
+    supply.power_off("node1")
+    engine.start("node1")
+    assert supply.is_on("node1"), "fencing would have reported success"
+
+
+def test_a_node_that_shut_down_unobserved_can_be_fenced_or_powered_on(supply, engine, podman_answers):
+    for name in ADDRESSES:
+        engine.exit(name, 130)
+    supply.power_on("node1")
+    assert supply.is_on("node2")
+    supply.power_off("node2", by_bmc=True)
+    assert not supply.is_on("node2")
+    podman_answers.set()
+    await_boot(engine)
+
+
 def test_a_node_with_a_busy_disk_can_be_fenced_and_boots_when_the_disk_is_free(
     start_daemon, engine, await_delay
 ):

@@ -14,14 +14,17 @@ from tests.fakes.engine import FakeEngine
 from tests.fakes.peer import Peer
 
 ADDRESS = "192.168.90.110"
+PEERS = ("node2", "node3", "node4")
 
 
-def seconds_closed(engine, *, timeout_factor=1.0, is_vm=False, **options):
+def seconds_closed(engine, *, timeout_factor=1.0, is_vm=False, peers=PEERS, **options):
     """How long the gate stays closed, by a clock that only its delays advance."""
     now = 0.0
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("labctl.base.deadline.time", SimpleNamespace(monotonic=lambda: now))
-        gate = BootGate(engine, "node1", [ADDRESS], timeout_factor=timeout_factor, is_vm=is_vm, **options)
+        gate = BootGate(
+            engine, "node1", [ADDRESS], timeout_factor=timeout_factor, is_vm=is_vm, peers=peers, **options
+        )
         while (delay := gate.delay()) and now < 1000:
             now += poll_seconds(delay)
     return int(now)
@@ -103,7 +106,7 @@ def test_an_engine_that_fails_keeps_the_gate_closed_until_the_limit(engine):
 
 
 def first_delay(engine):
-    return BootGate(engine, "node1", [ADDRESS], timeout_factor=1, is_vm=False).delay()
+    return BootGate(engine, "node1", [ADDRESS], timeout_factor=1, is_vm=False, peers=PEERS).delay()
 
 
 @pytest.mark.parametrize(

@@ -1,6 +1,8 @@
 """No owner of a stored file takes one of a newer labctl for a missing one."""
 
 import re
+import threading
+from collections import defaultdict
 from pathlib import Path
 from unittest.mock import Mock
 
@@ -103,7 +105,8 @@ def test_a_newer_file_is_refused_and_kept(paths, name):
 
 def test_the_daemon_keeps_running_beside_a_newer_fault(paths):
     file = write_newer(paths, "labs/x/faults/freeze-1.json")
-    stop = Mock(wait=Mock(side_effect=[False, True]))  # after one round
+    rounds = defaultdict(lambda: iter([False, True]))  # each of its threads stops after one round
+    stop = Mock(wait=lambda _: next(rounds[threading.current_thread()]))
     FaultServer(paths, Mock()).watch(stop)
     assert file.read_text() == NEWER
 

@@ -12,6 +12,7 @@ import pytest
 from labctl.base.run import run, spawn
 from labctl.base.wait import wait_until
 from labctl.bubble import daemon, start
+from labctl.bubble.sync_server import SyncServer
 from labctl.host import processes
 from labctl.nodes.engine import host_sync
 from labctl.nodes.engine.sync_filter import start_filtered
@@ -169,18 +170,19 @@ def test_a_program_starts_without_the_filter_if_it_cannot_have_one(lab, tmp_path
     assert start_filtered(root, lambda: filter_count(root)) == without + 1  # there is a listener already
 
 
-def test_no_listener_is_dropped_when_descriptors_run_out(lab):
-    bubble = start.find(lab.paths)
-    limit = resource.prlimit(bubble.init, resource.RLIMIT_NOFILE)[0] // 2
-    without = filter_count(bubble.root) - 1
-    if limit > 1024:
-        pytest.skip("the lab's limit of open files is too high to reach")
+def test_no_listener_is_accepted_without_a_free_descriptor(tmp_path_factory, monkeypatch):
+    root = tmp_path_factory.mktemp("root")
+    (root / "run").mkdir()
+    without = filter_count(root)
+    with monkeypatch.context() as patch:
+        patch.setattr(resource, "getrlimit", lambda _: (6, 6))
+        SyncServer(root).start()
     sleep = partial(spawn, ["sleep", str(TIMEOUT)], log_file=Path(os.devnull))
-    sleepers = [start_filtered(bubble.root, sleep) for _ in range(limit)]
+    sleepers = [start_filtered(root, sleep) for _ in range(3)]
     try:
-        wait_until("the limit", lambda: filter_count(bubble.root) == without, timeout=TIMEOUT)
+        wait_until("the limit", lambda: filter_count(root) == without, timeout=TIMEOUT)
     finally:
         for sleeper in sleepers:
             sleeper.kill()
             sleeper.wait()
-    wait_until("free descriptors", lambda: filter_count(bubble.root) > without, timeout=TIMEOUT)
+    wait_until("free descriptors", lambda: filter_count(root) > without, timeout=TIMEOUT)

@@ -41,6 +41,7 @@ class ClusterActions:
 
     service: the key of the resource under test (labctl.trials.drills.watchlist); "" without Pacemaker.
     client_failure: waits for a reply to the client. Returns None then, or else the last request's output.
+    on_fault: is called as soon as a fault has begun.
 
     Of the current round:
     service_nodes: where the service ran before it, once per instance.
@@ -57,6 +58,7 @@ class ClusterActions:
     service: str = ""
     watchlist: Watchlist = field(default_factory=Watchlist)
     client_failure: Callable[[], str | None] = lambda: None
+    on_fault: Callable[[Fault], None] = lambda _: None
     service_nodes: tuple[str, ...] = ()
     began: float | None = None
     healed: float | None = None
@@ -106,6 +108,7 @@ class ClusterActions:
         injected = client.inject(self._connection, fault)
         self.began, self.has_hit = injected.since, True  # `since` excludes the validation time
         try:
+            self.on_fault(fault)
             yield
             if injected.left == 0:
                 message = Text(

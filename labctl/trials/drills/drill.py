@@ -93,8 +93,9 @@ class DrillRun:
                 if outcome.rounds:
                     testbed.actions.observer.forget_failures()
                 try:
-                    under_way = testbed.actions.begin_round(planned)
-                    measured = self._round(testbed, under_way, outcome)
+                    with testbed.during_round():
+                        under_way = testbed.actions.begin_round(planned)
+                        measured = self._round(testbed, under_way, outcome)
                 except LabError as error:  # a node failed between faults; keep the earlier results
                     now = time.time()
                     measured = Round(planned, now, since_start=now - outcome.started, error=error.message)

@@ -2,13 +2,20 @@
 
 from __future__ import annotations
 
+import contextlib
+from collections.abc import Callable, Iterator
+
 from labctl.base.not_judged import NotJudged
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
+from labctl.bubble.faults.record import Fault
+from labctl.guest.initiator.loop_devices import NoLoopDevice
 from labctl.lab.up import defaults
+from labctl.nodes.engine import host_sync
 from labctl.nodes.storage.userspace import LIBRARY
 from labctl.trials.drills.members import Members
 
+POWER_LOSSES = ("power-off", "crash")
 # The initiator of labctl 0.7 and older lacks this module, and syncs a shared disk when a reader closes it.
 HAS_SYNCING_INITIATOR = (
     "sh",
@@ -18,12 +25,29 @@ HAS_SYNCING_INITIATOR = (
 
 
 class KeptWrites:
-    """Create this before the first fault."""
+    """Create this before the first fault, and run each round in watching_host()."""
 
     def __init__(self, members: Members, paths: LabPaths) -> None:
         self._members, self._paths = members, paths
         self._boots = members.boots()
         self._reasons = {node: reason for node in members.traced if (reason := self._why_kept(node))}
+        self._was_host_synced: Callable[[], bool] = lambda: False
+
+    @contextlib.contextmanager
+    def watching_host(self) -> Iterator[None]:
+        with contextlib.ExitStack() as stack:
+            with contextlib.suppress(NoLoopDevice):  # the nodes then have no disks either
+                self._was_host_synced = stack.enter_context(host_sync.watching())
+            yield
+
+    def note_fault(self, fault: Fault) -> None:
+        """Call this as soon as a fault has begun. The host's sync(2) saves the writes of all containers."""
+        if fault.kind not in POWER_LOSSES or not self._was_host_synced():
+            return
+        for node in fault.nodes:
+            if not self._members.full_lab.node(node).runtime.own_kernel:
+                reason = Text("a program on the host had just synced all disks")
+                self._reasons.setdefault(node, _not_judged(node, reason, Text("repeat the drill")))
 
     def not_judged(self) -> NotJudged | None:
         """Say why the writes are not judged, if one of these nodes has lost its power since."""
@@ -43,10 +67,14 @@ class KeptWrites:
             reason, fix = Text("it was created before labctl 0.8.0"), Text("drill a new lab")
         else:
             return None
-        message = Text(
-            "No write is lost, but that proves nothing: {node} kept its unsynced writes when it lost its"
-            " power, because {reason}.",
-            node=node,
-            reason=reason,
-        )
-        return NotJudged(code="drill.writes_kept", message=message, fix=fix)
+        return _not_judged(node, reason, fix)
+
+
+def _not_judged(node: str, reason: str, fix: str) -> NotJudged:
+    message = Text(
+        "No write is lost, but that proves nothing: {node} kept its unsynced writes when it lost its"
+        " power, because {reason}.",
+        node=node,
+        reason=reason,
+    )
+    return NotJudged(code="drill.writes_kept", message=message, fix=fix)

@@ -61,6 +61,9 @@ class Testbed:
     earlier: frozenset[int] = field(default_factory=frozenset)
     kept_writes: KeptWrites | None = None
 
+    def during_round(self) -> contextlib.AbstractContextManager[None]:
+        return self.kept_writes.watching_host() if self.kept_writes else contextlib.nullcontext()
+
     def outage(self, measured: Round, end: float) -> Gap:
         """Return the service's longest outage from a round's fault until `end`."""
         if self.workload:
@@ -158,6 +161,8 @@ def prepared(
             stack.callback(testbed.workload.end)
             _require_working_client(testbed)
         actions.client_failure = testbed.client_failure
+        if testbed.kept_writes:
+            actions.on_fault = testbed.kept_writes.note_fault
         yield testbed
 
 

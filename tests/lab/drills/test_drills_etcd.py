@@ -1,6 +1,10 @@
 """etcd passes both drills. Each flaw that is planted in it fails the check that it should."""
 
+import os
+
 import pytest
+
+from labctl import Context, Lab
 
 pytestmark = [pytest.mark.minutes(9), pytest.mark.usefixtures("image")]
 
@@ -96,6 +100,17 @@ def test_a_leader_that_is_mostly_absent_is_no_takeover(drill):
     """The leader answers for one second in five."""
     result = drill("split-brain", leader=f'[ "$(($(date +%s) % 5))" = 0 ] || exit; {LEADER}')
     assert list(failures(result)) == ["drill.takeover", "drill.members"]
+
+
+def test_writes_are_not_judged_if_the_host_syncs_just_before_the_power_loss(lab, tmp_path):
+    def sync_before_the_fault(event):
+        if str(event.message).startswith("injecting fault"):
+            os.sync()
+
+    syncing = Lab(lab.name, context=Context(on_event=sync_before_the_fault))
+    result = syncing.drill("failover", client="app", leader=LEADER, evidence=tmp_path, **WORKLOAD)
+    assert list(failures(result)) == ["drill.writes"]
+    assert result.not_judged.code == "drill.writes_kept"
 
 
 @pytest.mark.lab(overrides=["without_disks.yaml"])

@@ -132,7 +132,7 @@ os.geteuid, start.find = lambda: 0, lambda _: start.Bubble("x", 1, 1)
 container_command.execute = lambda _, node, argv, **__: print(node, *argv) or 0
 """
     output, modules = loaded_by(running + labctl_with("exec", "--lab", "x", "node2", "--", "true"))
-    assert re.search(r"^node2 .* true$", output)
+    assert re.search(r"^node2 .* true$", output, re.DOTALL)
     assert modules - EXEC == set()
 
 

@@ -23,7 +23,7 @@ from labctl.diagnose.checks.roster import Roster, roster_of, rosters_from
 from labctl.labfile.model import LabSpec
 from labctl.nodes.cluster.query import ClusterQuery, wait_for_cluster
 from labctl.pacemaker.cib.clones import primitive_of
-from labctl.pacemaker.idle import is_idle
+from labctl.pacemaker.idle import begins_no_transition, is_idle
 from labctl.pacemaker.scheduler.decision import next_transition
 from labctl.pacemaker.status import ClusterView
 
@@ -91,7 +91,9 @@ class WaitAttempt:
         planned = transition.operations_on(primitives) & operations
         if not planned:
             return transition.view
-        if self.is_idle(roster):  # it has finished meanwhile, or does not begin this rebalancing
+        # The DC may have finished meanwhile. It also leaves some actions to its next periodic check, such as
+        # a rebalancing, or those after a failed fencing.
+        if begins_no_transition(node, longest_delay=self.deadline.remaining):
             return next_transition(node, timeout=SCHEDULER_SECONDS).view
         raise NotYet(
             Text(

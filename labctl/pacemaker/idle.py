@@ -61,14 +61,21 @@ def live_transition_delay(node: CommandRunner) -> float:
     return 0.0 if configuration is None else transition_delay(CibConfiguration(configuration).properties())
 
 
-def _stays_idle(delay: float) -> str:
+def _stays_idle(delay: float, test: str = DC_IDLE) -> str:
     polls = 3 + round(delay / POLL_SECONDS)
-    return f"(for _ in $(seq {polls}); do sleep {POLL_SECONDS}; {DC_IDLE} || exit 1; done)"
+    return f"(for _ in $(seq {polls}); do sleep {POLL_SECONDS}; {test} || exit 1; done)"
+
+
+def _begins_nothing(delay: float) -> str:
+    """Like _stays_idle(), but fails if the CIB changes, because each change restarts the delay."""
+    checksum = "$(cibadmin --query | cksum)"
+    is_undisturbed = f'{DC_IDLE} && [ "{checksum}" = "$before" ]'
+    return f"(before={checksum}; {_stays_idle(delay, is_undisturbed)})"
 
 
 def idle_test(delay: float) -> str:
     """Exact: shell code that succeeds if a cluster with this transition delay has no action to run."""
-    return f"{{ ({AT_REST}) || {{ [ $? = {REBALANCING} ] && {_stays_idle(delay)}; }}; }}"
+    return f"{{ ({AT_REST}) || {{ [ $? = {REBALANCING} ] && {_begins_nothing(delay)}; }}; }}"
 
 
 def controller_state(output: str) -> str:
@@ -95,16 +102,25 @@ def dc_stays_idle(node: CommandRunner, delay: float, *, timeout: float) -> bool:
     return node.run(["sh", "-c", _stays_idle(delay)], timeout=timeout, check=False).ok
 
 
+def begins_no_transition(node: CommandRunner, *, longest_delay: float) -> bool:
+    """Whether the DC has no transition in progress or ahead, whatever the scheduler would do.
+
+    The answer takes the cluster's transition delay. If that exceeds longest_delay, it is False at once.
+    Raises LabError.
+    """
+    delay = live_transition_delay(node)
+    if delay > longest_delay:
+        return False
+    return node.run(["sh", "-c", _begins_nothing(delay)], timeout=EXACT_SECONDS + 3 * delay, check=False).ok
+
+
 def is_idle(node: CommandRunner, *, longest_delay: float = EXACT_SECONDS) -> bool:
     """Exact: whether the node's cluster has no action to run. Raises LabError.
 
-    longest_delay: if the answer would take a longer transition delay, the cluster counts as busy.
+    longest_delay: for begins_no_transition(), which only a possible rebalancing needs.
     """
     result = node.run(["sh", "-c", AT_REST], timeout=EXACT_SECONDS, check=False)
-    if result.rc != REBALANCING:
-        return result.ok
-    delay = live_transition_delay(node)
-    return delay <= longest_delay and dc_stays_idle(node, delay, timeout=EXACT_SECONDS + 3 * delay)
+    return begins_no_transition(node, longest_delay=longest_delay) if result.rc == REBALANCING else result.ok
 
 
 def wait_until_idle(

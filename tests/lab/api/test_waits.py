@@ -9,12 +9,13 @@ from tests.rig.errors import raises_code
 pytestmark = pytest.mark.minutes(2)
 
 DUMMY = "ocf:pacemaker:Dummy"
+REMOTE = "remote1"
 
 
 @pytest.fixture(scope="module")
 def lab(image):
     try:
-        yield Lab.up("t-waits", nodes=2, family=FAMILY)
+        yield Lab.up("t-waits", nodes=2, scenario="remote", storage="none", snapshot=False, family=FAMILY)
     finally:
         Lab("t-waits").down(lock_timeout=60)
 
@@ -51,7 +52,7 @@ def test_a_wait_returns_the_outcome_of_a_change(lab, pcs):
 def test_a_wait_returns_the_new_promoted_instance(lab, pcs):
     pcs("resource", "create", "db", "ocf:pacemaker:Stateful", "promotable")
     before = lab.wait_for_resource("db-clone", state="promoted").node
-    assert lab.wait_for_resource("db").nodes == ["node1", "node2"]
+    assert lab.wait_for_resource("db").nodes == ["node1", "node2", REMOTE]
     delay_transitions(lab)
     pcs("resource", "ban", "db-clone", lab.node(before).hostname, "--promoted")
     assert lab.wait_for_resource("db-clone", state="promoted").node != before
@@ -79,3 +80,12 @@ def test_a_delayed_move_under_a_placement_strategy_is_awaited(lab, pcs, name):
     pcs("resource", "ban", "web", lab.node(before).hostname)
     lab.wait_for_idle()
     assert lab.wait_for_resource("web", timeout=0).node != before
+
+
+def test_a_remote_node_that_is_about_to_leave_is_not_online(lab, pcs):
+    lab.wait_for_node(REMOTE)
+    delay_transitions(lab)
+    pcs("resource", "disable", lab.node(REMOTE).hostname)
+    with raises_code("wait.timed_out"):
+        lab.wait_for_node(REMOTE, timeout=0)
+    lab.wait_for_node(REMOTE, state="offline")

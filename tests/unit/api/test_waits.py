@@ -6,10 +6,12 @@ import pytest
 
 from labctl import Lab
 from labctl.base.run import RunResult
-from labctl.pacemaker.idle import AT_REST
+from labctl.pacemaker.idle import QUERY_PROPERTIES, _begins_nothing
 from labctl.pacemaker.scheduler.decision import NEXT, SEPARATOR
 from tests.fakes import recorded
 from tests.rig.errors import raises_code
+
+DC_TEST = ["sh", "-c", _begins_nothing(0)]
 
 
 def resource(name, node="", *, role="Started", **more):
@@ -38,8 +40,9 @@ def plan(engine, status, *actions, node=""):
     output = (
         f"<result><cluster_status>{listing}</cluster_status></result>{SEPARATOR}<graph>{synapses}</graph>"
     )
+    engine.script(QUERY_PROPERTIES, RunResult((), 0, "<crm_config/>", ""), node=node)
+    engine.script(DC_TEST, RunResult((), int(bool(actions)), "", ""), node=node)
     engine.script(["sh", "-c", NEXT], RunResult((), 0, output, ""), node=node)
-    engine.script(["sh", "-c", AT_REST], RunResult((), int(bool(actions)), "", ""), node=node)
 
 
 def report(engine, status, *actions, node=""):
@@ -110,7 +113,7 @@ def test_a_move_that_ends_during_an_attempt_is_in_the_result(running_lab):
 
 def test_a_move_that_the_cluster_does_not_begin_is_not_awaited(running_lab):
     report(running_lab, crm_mon(resource("app", "node1")), ("stop", "app"), ("start", "app"))
-    running_lab.script(["sh", "-c", AT_REST], RunResult((), 0, "", ""))
+    running_lab.script(DC_TEST, RunResult((), 0, "", ""))
     assert Lab("x").wait_for_resource("app", timeout=0).node == "node1"
 
 

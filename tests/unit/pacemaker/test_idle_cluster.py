@@ -31,7 +31,7 @@ class ShellNode:
         tools = (
             'crmadmin() { [ "$2" = --dc_lookup ] || { head -n 1 states; sed -i 1d states; }; }\n'
             "crm_simulate() { cat simulation; }\n"
-            "cibadmin() { [ -e placement-strategy ]; }\n"
+            "cibadmin() { [ ! -e changing ] || cat states; [ -e placement-strategy ]; }\n"
         )
         if argv == idle.QUERY_PROPERTIES:
             return RunResult(argv, 0, self.properties, "")
@@ -69,6 +69,12 @@ def test_a_rebalancing_is_awaited_for_the_transition_delay(tmp_path, name):
     delayed = node(*[IDLE] * 4, BUSY, *[IDLE] * 5, "after")
     assert idle.wait_until_idle(delayed, timeout_factor=0.0, timeout=60).ok
     assert delayed.unreported == ["after"]
+
+
+def test_a_changing_cib_may_postpone_a_transition(tmp_path):
+    assert idle.begins_no_transition(ShellNode(tmp_path, [IDLE] * 3), longest_delay=0)
+    (tmp_path / "changing").touch()
+    assert not idle.begins_no_transition(ShellNode(tmp_path, [IDLE] * 3), longest_delay=0)
 
 
 def test_the_new_name_of_the_transition_delay_takes_precedence():

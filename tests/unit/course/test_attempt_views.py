@@ -33,7 +33,7 @@ from labctl.course.exam import open_exam
 from labctl.course.records import lab_clock, standing, student
 from labctl.diagnose.checks.result import CheckStatus
 from labctl.lab import power_cycle, power_off, resolved
-from labctl.lab.snapshots import capture, restore, saved_work, starts
+from labctl.lab.snapshots import before_restore, capture, restore, saved_work, starts
 from labctl.lab.up.options import LabOptions, settled
 from labctl.labfile.load import load_lab
 from tests.fakes.engine import FakeEngine
@@ -206,7 +206,12 @@ class World:
 
     def restore(self, exercise):
         names = [name for name, (entry, _, _) in self.saves.items() if entry.exercise == exercise]
-        self.replace(lambda: self.lab.restore_snapshot(names[0]).saved)
+
+        def command():
+            saved = self.lab.restore_snapshot(names[0]).saved  # any other state is saved, too
+            return None if saved.startswith(before_restore.PREFIX) else saved
+
+        self.replace(command)
         self.reopened(names[0])
 
     def finish(self, _):

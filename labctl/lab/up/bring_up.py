@@ -187,7 +187,7 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
     repaired: list[PlanAction] = []
     if request.check and not prepared.is_new:
         with progress.during(Text("checks")):
-            still_current = None if actions else examined  # any action outdates the first examination
+            still_current = None if actions or _has_observed_since(examined, observed) else examined
             repaired, after_repairs = heal(context, still_current, repair=request.repair)
         clusters = rosters(lab, after_repairs.facts)
         failed_checks = unrepaired(after_repairs.failures, repaired)
@@ -226,6 +226,12 @@ def _apply_changed_settings(
     # Changes that were not applied keep their old values, so that the next `up` finds them again.
     resolved.save(context.paths, known.without(before, unapplied_keys))
     return amend.planned(known.changes, known.until)
+
+
+def _has_observed_since(examined: Examined | None, observed: ObservedLab) -> bool:
+    """Whether the nodes were asked again, as after a wait for a lab that was still starting."""
+    first_facts = examined.facts if examined else {}
+    return any(facts is not first_facts.get(name) for name, facts in observed.members.items())
 
 
 def _creates_all_nodes(actions: list[PlanAction], lab: LabSpec) -> bool:

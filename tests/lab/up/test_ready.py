@@ -44,6 +44,17 @@ def test_pcs_works_right_after_up_and_restore(make_lab: MakeLab) -> None:
     assert_pcs_works(lab, 2)
 
 
+def test_up_judges_a_cluster_that_was_still_forming_once_it_has_formed(make_lab):
+    lab = make_lab("t-ready")
+    lab.up("--nodes", "2", "--storage", "none", "--no-snapshot")
+    lab.on("node1", "pcs", "property", "set", "dc-deadtime=15s")
+    for node in ("node1", "node2"):
+        lab.on(node, "systemctl", "stop", "pacemaker")
+    for node in ("node1", "node2"):
+        lab.on(node, "systemctl", "start", "pacemaker")
+    assert lab.json("up")["unrepaired"] == []
+
+
 def test_a_restore_reports_a_pcsd_that_fails_to_start(make_lab: MakeLab) -> None:
     lab = make_lab("t-ready")
     lab.up("--nodes", "2", "--until", "cluster")

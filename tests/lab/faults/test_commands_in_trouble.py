@@ -15,6 +15,7 @@ from dataclasses import dataclass
 
 import pytest
 
+from labctl.base.errors import BadFile
 from labctl.base.run import spawn
 from labctl.base.wait import wait_until
 from labctl.host.processes import first_owned_child, owned
@@ -23,7 +24,7 @@ from tests.rig.fault_contract import fault
 from tests.rig.power_control import await_boot
 from tests.rig.small_course import EXERCISE, write_course
 
-pytestmark = pytest.mark.minutes(15)
+pytestmark = pytest.mark.minutes(22)
 
 NODE = "node2"
 TROUBLES = ("stall-disk", "freeze", "power-loss")
@@ -44,13 +45,14 @@ class Round:
     takes_lock: `down --keep` is refused meanwhile, so it is tried after the command.
     refuses_faults: it does not begin during an injected fault, so the engine causes the trouble later.
     restarts_lab: there are moments without a running lab, in which requests are refused.
+    after: a command that prepares the lab for them.
     """
 
     commands: tuple[str, ...]
     takes_lock: bool = True
     refuses_faults: bool = False
     restarts_lab: bool = False
-    needs_exercise: bool = False
+    after: str = ""
 
 
 WITHOUT_LOCK = (
@@ -70,10 +72,37 @@ WITHOUT_LOCK = (
     "why node2",
     "audit --kind node --no-proofs",
     "wait node node2 --state standby --timeout 600",
+    "wait resource missing --timeout 600",
+    "wait quorum",
+    "wait idle",
+    "why",
     "forward 18222:192.168.122.120:22",
     "fault list",
     "watcher",
 )
+START_EXERCISE = f"exercise start {EXERCISE} --no-save --yes --course {{files}}/course"
+START_EXAM = "exam start {files}/exam.yaml --no-save --yes"
+EXAM = """
+id: small
+title: {en: A small exam}
+intro: {en: Do it.}
+nodes: [node1, node2]
+start: cluster
+objectives: {files: {en: Files}}
+tasks:
+  - id: file
+    objective: files
+    text: {en: Create /root/done.}
+    checks:
+      - id: done
+        type: command
+        run: test -e /root/done
+        point: {en: It exists}
+        found: {en: it is missing}
+        look: labctl status
+    points: {done: 10}
+    solution: [{on: all, run: touch /root/done}]
+"""
 ROUNDS = {
     "without-lock": Round(WITHOUT_LOCK, takes_lock=False),
     "power": Round(("power cycle node2",), takes_lock=False),
@@ -85,7 +114,11 @@ ROUNDS = {
     "drill": Round(("drill failover --evidence {files}/evidence-{trouble}",), refuses_faults=True),
     "agent-test": Round(("agent test ocf:heartbeat:Dummy",), refuses_faults=True),
     "exercise": Round((f"exercise start {EXERCISE} --reset --no-save --yes",), restarts_lab=True),
-    "check": Round(("check", "hint"), needs_exercise=True),
+    "check": Round(("check", "hint"), after=START_EXERCISE),
+    "solve": Round(("solve",), after=START_EXERCISE),
+    "finish": Round(("finish --no-save",), restarts_lab=True, after=START_EXERCISE),
+    "exam-start": Round((f"{START_EXAM} --reset",), restarts_lab=True),
+    "exam-submit": Round(("exam submit --yes",), restarts_lab=True, after=START_EXAM),
 }
 
 
@@ -116,8 +149,8 @@ class RunningCommand:
         """Wait until it has started a program, as it does to act in a node, or has reported progress."""
 
         def has_begun():
-            if self.line.startswith("drill"):  # it first checks the lab's health, and would only refuse
-                return lab.paths.drill.exists()
+            if self.line.startswith("drill"):  # its client runs, and its fault is next
+                return "a reply from the service" in self._log.read_text()
             return first_owned_child(self.process.pid) or self._log.stat().st_size
 
         wait_until(
@@ -144,6 +177,7 @@ class RunningCommand:
         said = self._log.read_text(errors="replace")
         print(f"{self.line}: exit code {self.process.returncode}\n{said[-400:]}")  # noqa: T201
         assert "Traceback" not in said
+        assert self.process.returncode != BadFile.exit_code  # it has then touched no node
 
 
 @pytest.fixture(scope="module")
@@ -151,6 +185,7 @@ def lab(image, tmp_path_factory):
     driver = Driver("t-in-trouble")
     driver.log = tmp_path_factory.mktemp("in-trouble")
     write_course(driver.log / "course", start="cluster")
+    (driver.log / "exam.yaml").write_text(EXAM)
     (driver.log / "big").write_bytes(bytes(20 * 1024**2))
     try:
         driver.up("--nodes=2")
@@ -172,8 +207,8 @@ def assert_status_answers(lab, *, may_be_refused):
 def prepare(lab, round_, trouble):
     lab.disconnect()
     lab.up()
-    if round_.needs_exercise and not lab.paths.course.exists():
-        labctl("exercise", "start", EXERCISE, "--course", str(lab.log / "course"), "--lab", lab.name)
+    if round_.after:
+        labctl(*round_.after.format(files=lab.log).split(), "--lab", lab.name)
     if trouble == "power-loss" or round_.refuses_faults:
         return
     fault(lab, "inject", trouble, NODE)

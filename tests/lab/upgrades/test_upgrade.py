@@ -138,7 +138,10 @@ def use(old: Checkout, release, directory):
     def shell(script, *arguments):
         old.labctl("exec", "node1", "--lab", name, "--", "sh", "-ec", script, *arguments)
 
-    old.labctl("hint", "--lab", name)
+    with pytest.MonkeyPatch.context() as patch:
+        if links:  # otherwise the hint would be the teacher's
+            patch.setenv("LABCTL_STUDENT", name)
+        old.labctl("hint", "--lab", name)
     shell("touch /root/done; pcs resource create app ocf:pacemaker:Dummy; crm_resource --wait")
     old.labctl("check", "--lab", name)
     (directory / "exports").mkdir()

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import errno
+import fcntl
 import os
 import posixpath
 import select
@@ -134,13 +135,34 @@ class FileCopy:
         """Pass the source's data on, and wait for the receiver's end. Returns False if that came first."""
         is_source_read = False
         with contextlib.suppress(BrokenPipeError, ConnectionResetError):
-            while data := self._read(source, unless_closed=receiver.fileno()):
-                self._write(receiver.fileno(), data)
+            if self.source.is_stream:  # splice(2) cannot read every kind of file
+                while data := self._read(source, unless_closed=receiver.fileno()):
+                    self._write(receiver.fileno(), data)
+            else:
+                self._splice(source, receiver.fileno())
             is_source_read = True
             receiver.end_input()
         while self._read(receiver.fileno()):
             pass
         return is_source_read
+
+    def _splice(self, source: int, sink: int) -> None:
+        """Pass all data between two sockets without copying it. Raises BrokenPipeError if the sink closes."""
+        pipe_out, pipe_in = os.pipe()
+        with open(pipe_out, "rb"), open(pipe_in, "wb"):  # noqa: PTH123 (this closes them)
+            fcntl.fcntl(pipe_in, fcntl.F_SETPIPE_SZ, CHUNK_BYTES)
+            while source in self._wait({source: select.POLLIN, sink: select.POLLHUP}):
+                waiting = 0
+                with contextlib.suppress(ConnectionResetError):  # the command has ended
+                    waiting = os.splice(source, pipe_in, CHUNK_BYTES)
+                if not waiting:
+                    return
+                while waiting:
+                    try:
+                        waiting -= os.splice(pipe_out, sink, waiting)
+                    except BlockingIOError:
+                        self._wait({sink: select.POLLOUT})
+        raise BrokenPipeError
 
     def _read(self, source: int, *, unless_closed: int | None = None) -> bytes:
         """Return the next data; nothing at the end. Raises BrokenPipeError if that socket closes first."""

@@ -20,7 +20,7 @@ from collections.abc import Collection, Iterator
 from typing import IO
 
 CHUNK_BYTES = 64 * 1024
-WRITE_BACK_BYTES = 8 * 1024**2
+WRITE_BACK_BYTES = 2 * 1024**2
 # More files are synced with their whole file system, because each fsync(2) waits for the disk. Fewer are not,
 # because that also saves the writes that a user's test expects a power loss to discard.
 MAX_SINGLE_SYNCS = 100

@@ -8,13 +8,12 @@ from __future__ import annotations
 
 import contextlib
 import errno
-import io
 import json
 import os
 import stat
 import sys
 import tarfile
-from typing import Any
+from typing import BinaryIO
 
 CHUNK_BYTES = 64 * 1024
 TEMPORARY = ".labctl-copy."  # receive_files.py
@@ -28,9 +27,9 @@ TYPES = {
 
 
 class TreeSender:
-    """Adds files to an archive. TarFile.add() would look up the owner's name for each, which is slow."""
+    """Writes an archive. TarFile would look up each owner's name, and copy all data through its buffers."""
 
-    def __init__(self, archive: tarfile.TarFile) -> None:
+    def __init__(self, archive: BinaryIO) -> None:
         self._archive = archive
         self._names_by_inode: dict[tuple[int, int], str] = {}
 
@@ -59,18 +58,27 @@ class TreeSender:
         if entry.isreg():
             self._add_file(path, entry, status.st_size)
         else:
-            self._archive.addfile(entry)
+            self._archive.write(entry.tobuf())
 
     def _add_file(self, path: str, entry: tarfile.TarInfo, size: int) -> None:
         with open(path, "rb") as file:
             entry.pax_headers = extended_attributes(file.fileno())
             if size > CHUNK_BYTES:
                 entry.size = size
-                self._archive.addfile(entry, file)
+                self._archive.write(entry.tobuf())
+                self._send(file, size)
             else:  # the files of /proc and /sys do not have the size that they state
                 content = file.read()
                 entry.size = len(content)
-                self._archive.addfile(entry, io.BytesIO(content))
+                self._archive.write(entry.tobuf() + content)
+        self._archive.write(bytes(-entry.size % tarfile.BLOCKSIZE))
+
+    def _send(self, file: BinaryIO, size: int) -> None:
+        self._archive.flush()
+        while size:
+            if not (sent := os.sendfile(self._archive.fileno(), file.fileno(), None, size)):
+                raise OSError(errno.EIO, "The file has shrunk during the copy", file.name)
+            size -= sent
 
 
 def extended_attributes(descriptor: int) -> dict[str, str]:
@@ -89,10 +97,9 @@ def main(source: str, name: str) -> None:
     mode = os.stat(source).st_mode
     if not stat.S_ISREG(mode) and not stat.S_ISDIR(mode):
         raise OSError(errno.EINVAL, "Not a regular file or directory", source)
-    sizes: dict[str, Any] = {"bufsize": CHUNK_BYTES, "copybufsize": CHUNK_BYTES}
-    with tarfile.open(fileobj=sys.stdout.buffer, mode="w|", **sizes) as archive:
+    with open(1, "wb", CHUNK_BYTES, closefd=False) as archive:
         TreeSender(archive).add_tree(os.path.realpath(source), name)
-    sys.stdout.flush()
+        archive.write(bytes(2 * tarfile.BLOCKSIZE))
 
 
 if __name__ == "__main__":

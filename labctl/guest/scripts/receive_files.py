@@ -17,7 +17,7 @@ import stat
 import sys
 import tarfile
 from collections.abc import Collection, Iterator
-from typing import IO
+from typing import IO, cast
 
 CHUNK_BYTES = 64 * 1024
 WRITE_BACK_BYTES = 2 * 1024**2
@@ -181,6 +181,32 @@ class StagedCopy:
                 sync_file_system(directory)
 
 
+class ForwardInput:
+    """The standard input as a file that seeks only forwards. tarfile's own stream copies all data thrice."""
+
+    def __init__(self) -> None:
+        self._position = 0
+
+    def read(self, size: int) -> bytes:
+        data = sys.stdin.buffer.read(size)
+        self._position += len(data)
+        return data
+
+    def tell(self) -> int:
+        return self._position
+
+    def seek(self, position: int) -> None:
+        while self._position < position and self.read(min(position - self._position, CHUNK_BYTES)):
+            pass
+
+
+def open_archive(*, is_users: bool) -> tarfile.TarFile:
+    """A user's archive may be compressed; that of send_files.py is not."""
+    if is_users:
+        return tarfile.open(fileobj=sys.stdin.buffer, mode="r|*", bufsize=CHUNK_BYTES)
+    return tarfile.TarFile(fileobj=cast("IO[bytes]", ForwardInput()))
+
+
 def write_content(content: IO[bytes], file: IO[bytes]) -> None:
     """Have the disk write a large file while the rest arrives (POSIX_FADV_DONTNEED in posix_fadvise(2))."""
     started = written = 0
@@ -268,7 +294,7 @@ def destination(target: str, name: str, *, is_directory: bool) -> tuple[str, Par
 
 def main(target: str, name: str | None, *, trusted: bool, owners: bool = False) -> None:
     """name: that of the source, which is the archive's first entry; None to unpack an archive into target."""
-    with tarfile.open(fileobj=sys.stdin.buffer, mode="r|*", bufsize=CHUNK_BYTES) as archive:
+    with open_archive(is_users=name is None) as archive:
         directory, top = target, Parts()
         with reported_as(target):
             if name is not None:

@@ -11,7 +11,7 @@ if TYPE_CHECKING:
     from labctl.base.context import Cancellation, Context
     from labctl.base.errors import LabError
 
-__version__ = "0.8.0"
+__version__ = "0.8.1"
 __all__ = ["Cancellation", "Context", "Lab", "LabError", "Node"]
 
 _MODULES = {

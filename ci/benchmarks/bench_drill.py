@@ -15,8 +15,8 @@ from labctl import Context
 from labctl.api.trials import drill_files
 from labctl.api.trials.drill_result import DrillResult
 from labctl.base.run import run
+from labctl.client import history
 from labctl.guest import scripts
-from labctl.trials.drills import history
 from labctl.trials.drills.outcome import DrillOutcome
 from labctl.trials.drills.plan import DrillStep
 from labctl.trials.drills.rounds import Round
@@ -43,11 +43,11 @@ def _overhead() -> float:
     """Measure an outage of known length, in which every request hangs."""
     with tempfile.TemporaryDirectory() as directory:
         down = str(Path(directory, "down"))
-        client = [sys.executable, "-IS", "-c", scripts.source("drill_client.py"), "run", "1", "1"]
+        client = [sys.executable, "-IS", "-c", scripts.source("client.py"), "run", "1", "1"]
         scenario = ["sh", "-c", SCENARIO, "sh", down, str(OUTAGE_SECONDS)]
         result = run([*scenario, *client, "sh", "-c", HANGS_WHILE_DOWN, down], timeout=60)
     begin, end = map(float, result.stderr.split())
-    requests = _parsed(result.stdout.splitlines())
+    requests = history.RequestLog(result.stdout.splitlines()).requests()
     return history.longest_outage(requests, begin - 0.5, end + 0.5).seconds - (end - begin)
 
 
@@ -57,19 +57,12 @@ def _check_and_plot() -> float:
     lines = [json.dumps([event, n, n / 10 + delay]) for n in range(WRITES) for event, delay in events]
     stored = "\n".join(str(number) for number in range(WRITES) if number % 1000)
     began = time.process_time()
-    requests = _parsed(lines)
+    requests = history.RequestLog(lines).requests()
     writes = history.check_writes(requests, parse_numbers(stored), frozenset())
     fault = Round(DrillStep(1, "failover"), 0.0, gap=history.longest_outage(requests, 0, WRITES / 10).seconds)
     outcome = DrillOutcome("bench", (fault,), has_client=True, history=requests, writes=writes)
     drill_files.page(DrillResult.of_outcome(outcome, drill="failover", seed=None), Context())
     return time.process_time() - began
-
-
-def _parsed(lines: Sequence[str]) -> tuple[history.ClientRequest, ...]:
-    log = history.RequestLog()
-    for line in lines:
-        log.add(line)
-    return log.requests()
 
 
 def tables(figures: Mapping[str, Sequence[float]]) -> str:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator
 from typing import Final, Literal, NamedTuple
 
 from pydantic import ValidationError
@@ -12,18 +12,21 @@ from labctl.base import files
 from labctl.base.errors import ActionFailed, LabError, suppress_full_disk
 from labctl.base.paths import LabPaths
 from labctl.base.text import Text
+from labctl.client import history
+from labctl.client.history import ClientRequest, Gap
+from labctl.client.program import Requests
 from labctl.course import attempt_notes
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.exercise import ALL, ExerciseStep
 from labctl.course.files.experiment import ShopOutcome
 from labctl.course.files.variables import used
-from labctl.diagnose import ledger
 from labctl.guest import scripts
 from labctl.labfile.sections import Frozen
 
 RESOURCE: Final = "shop"
 URL: Final = "http://{vip.web}/"
 DIRECTORY: Final = "/opt/shop"
+PACKAGE: Final = f"{DIRECTORY}/labctl/guest/scripts"
 PROGRAM: Final = f"/usr/bin/env PYTHONPATH={DIRECTORY} python3 -S -m labctl.guest.scripts.shop"
 # By node, the disk for its receipts. A split into halves leaves each half with a customer.
 CUSTOMERS: Final = {"node2": "{disk.sdc}", "node4": "{disk.sdd}"}
@@ -69,6 +72,11 @@ class Receipt(NamedTuple):
     at: float
     node: str
 
+    @property
+    def request(self) -> ClientRequest:
+        """Its start is not stored."""
+        return ClientRequest(self.order, self.at, self.at, "acknowledged", self.node)
+
 
 class ShopRecords(Frozen):
     """What the shop and its customers have written to their disks.
@@ -91,7 +99,7 @@ class ShopRecords(Frozen):
     @property
     def lost(self) -> int:
         """The number of orders that were confirmed, but are not on the shop's disk."""
-        return sum(receipt.order not in self.orders for receipt in self.confirmed)
+        return len(history.check_writes([receipt.request for receipt in self.confirmed], self.orders).lost)
 
     @property
     def servers(self) -> list[str]:
@@ -109,15 +117,14 @@ class ShopRecords(Frozen):
         first_server = self.servers[0]
         return "stays" if first_server in serving else "moves"
 
-    def outage(self, began: float) -> ledger.Gap:
+    def outage(self, began: float) -> Gap:
         """Return the longest wait for a receipt since the fault at the time `began`.
 
         It is measured at the last of CUSTOMERS, which is on the other side from node1 in a split cluster.
         An outage that begins just after the fault counts from the fault itself.
         """
-        replies = (ledger.ServiceReply(receipt.order, receipt.at) for receipt in self.receipts[-1])
-        longest_wait = ledger.longest_gap(replies, began, self.now)
-        return ledger.from_fault(longest_wait, began)
+        requests = (receipt.request for receipt in self.receipts[-1])
+        return history.from_fault(history.longest_outage(requests, began, self.now), began)
 
 
 class ShopPeriod(Frozen):
@@ -164,12 +171,9 @@ class StoredShopView(Frozen):
 
 def installation() -> tuple[ExerciseStep, ...]:
     """Return the steps that install the lessons' web shop on all nodes, and start it in the cluster."""
-    package = f"{DIRECTORY}/labctl/guest/scripts"
-    content_by_path = {f"{package}/{name}": scripts.source(name) for name in ("drill_log.py", "shop.py")}
-    content_by_path["/etc/systemd/system/shop.service"] = UNIT
-    write_files = "".join(f"cat >{path} <<'END'\n{text}END\n" for path, text in content_by_path.items())
+    unit = _writing("/etc/systemd/system/shop.service", UNIT)
     return (
-        ExerciseStep(on=(ALL,), run=f"mkdir -p {package}\n{write_files}systemctl daemon-reload"),
+        ExerciseStep(on=(ALL,), run=f"{_copying('drill_log.py', 'shop.py')}{unit}systemctl daemon-reload"),
         ExerciseStep(on=("node1",), run=RESOURCES, settle=True),
     )
 
@@ -177,12 +181,25 @@ def installation() -> tuple[ExerciseStep, ...]:
 def customers(seconds: float) -> Iterator[ExerciseStep]:
     """Yield the steps that start the shop's customers, which keep placing orders.
 
-    seconds: systemd stops the customers after this time, even if labctl is killed.
+    seconds: they stop after this time, even if labctl is killed.
     """
-    start = f"systemd-run --quiet --collect --unit=customer --property=RuntimeMaxSec={seconds:.0f}"
     for number, (node, disk) in enumerate(CUSTOMERS.items(), start=1):
-        first_order = number * 10**6  # each customer has its own range of order numbers
-        yield ExerciseStep(on=(node,), run=f"{start} {PROGRAM} order {{vip.web}} {disk} {first_order}")
+        orders = Requests("post", [URL], first=number * 10**6)  # each has its own range of numbers
+        client = f"python3 -IS {PACKAGE}/client.py {' '.join(orders.words(1))}"
+        customer = f"sleep {seconds:.0f} | {client} | {PROGRAM} keep {disk}"
+        start = f'systemd-run --quiet --collect --unit=customer sh -c "{customer}"'
+        yield ExerciseStep(on=(node,), run=_copying("client.py", "shop.py") + start)
+
+
+def _copying(*names: str) -> str:
+    """Return the shell code that puts these scripts into a node."""
+    return f"mkdir -p {PACKAGE}\n" + "".join(
+        _writing(f"{PACKAGE}/{name}", scripts.source(name)) for name in names
+    )
+
+
+def _writing(path: str, text: str) -> str:
+    return f"cat >{path} <<'END'\n{text}END\n"
 
 
 def read(env: ExerciseEnv) -> ShopRecords:
@@ -203,14 +220,26 @@ def view_of(records: ShopRecords, began: float | None, off: Collection[str] = ()
     off: the nodes without power. A customer on such a node is not waiting.
     All times in the result are seconds since the first order.
     """
+
+    def answer_of(request: ClientRequest) -> tuple[Literal["confirmed", "lost"], str]:
+        return "confirmed" if request.number in records.orders else "lost", request.output
+
     first_order_at = min((receipt.at for receipt in records.confirmed), default=records.now)
     now = records.now - first_order_at
     views = []
     for node, receipts in zip(CUSTOMERS, records.receipts, strict=True):
-        periods = _periods(receipts, records.orders, first_order_at)
-        last_answer = periods[-1].end if periods else 0.0
-        if node not in off and now - last_answer >= ledger.OUTAGE_SECONDS:
-            periods.append(ShopPeriod(state="waiting", server=None, begin=last_answer, end=now))
+        requests = (receipt.request for receipt in receipts)
+        begin = receipts[0].at if receipts else first_order_at
+        found = history.periods(requests, answer_of, begin, None if node in off else records.now)
+        periods = [
+            ShopPeriod(
+                state=period.answer[0] if period.answer else "waiting",
+                server=period.answer[1] if period.answer else None,
+                begin=period.begin - first_order_at,
+                end=period.end - first_order_at,
+            )
+            for period in found
+        ]
         views.append(
             CustomerView(node=node, is_off=node in off, confirmed=len(receipts), periods=tuple(periods))
         )
@@ -222,27 +251,6 @@ def view_of(records: ShopRecords, began: float | None, off: Collection[str] = ()
         lost=records.lost,
         customers=tuple(views),
     )
-
-
-def _periods(receipts: Sequence[Receipt], orders: Collection[int], opened: float) -> list[ShopPeriod]:
-    """Divide one customer's receipts into periods, with a waiting period for each outage.
-
-    A period lasts while the same node answers with the same result.
-    orders: the numbers of the orders on the shop's disk. A confirmed order that is missing there is lost.
-    opened: the time of the first order, from which the periods count.
-    """
-    periods: list[ShopPeriod] = []
-    for receipt in receipts:
-        answered_at = receipt.at - opened
-        begin = periods[-1].end if periods else answered_at
-        if answered_at - begin >= ledger.OUTAGE_SECONDS:
-            periods.append(ShopPeriod(state="waiting", server=None, begin=begin, end=answered_at))
-            begin = answered_at
-        state: Literal["confirmed", "lost"] = "confirmed" if receipt.order in orders else "lost"
-        if periods and (periods[-1].state, periods[-1].server) == (state, receipt.node):
-            begin = periods.pop().begin  # extend the previous period
-        periods.append(ShopPeriod(state=state, server=receipt.node, begin=begin, end=answered_at))
-    return periods
 
 
 def save_view(paths: LabPaths, view: ShopView) -> None:

@@ -3,7 +3,7 @@
 import contextlib
 import time
 
-from labctl.diagnose.ledger import Gap
+from labctl.client.history import Gap
 from labctl.trials.drills.actions import ClusterActions
 from labctl.trials.drills.outcome import DrillOutcome
 from labctl.trials.drills.takeover import Takeover

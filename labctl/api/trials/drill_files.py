@@ -69,8 +69,8 @@ def write_junit_report(
 def add_to_evidence(result: DrillResult, directory: Path, context: Context) -> None:
     """Add the result, its page and the requests. A failure is only a warning."""
     rows = (
-        f"{number},{start},{end or ''},{'acknowledged' if acknowledged else 'unknown'}\n"
-        for number, start, end, acknowledged in result.history[-MAX_REQUESTS:]
+        f"{number},{start},{end or ''},{result if result == 'acknowledged' else 'unknown'}\n"
+        for number, start, end, result, _ in result.history[-MAX_REQUESTS:]
     )
     texts = {
         "drill.json": json.dumps(result.document(), indent=1),

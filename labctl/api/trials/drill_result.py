@@ -10,12 +10,13 @@ from typing import Self, TypeVar
 from pydantic import Field
 
 from labctl.api.common.result import CheckReport, Message, Result, internal
+from labctl.api.trials.request_counts import RequestCounts, count_requests
 from labctl.base.events import Event
+from labctl.client.history import ClientRequest, WriteCheck
 from labctl.labfile.twin.limits import KDUMP
 from labctl.labfile.twin.report import DrillFigure as DrillFigure  # noqa: PLC0414 (for the front ends)
 from labctl.labfile.twin.report import TwinWarning
 from labctl.trials.drills.fencing import DeviceAttempt
-from labctl.trials.drills.history import ClientRequest, RequestCounts, WriteCheck, count_requests
 from labctl.trials.drills.instances import Promotion, PromotionExcess
 from labctl.trials.drills.outcome import DrillOutcome
 from labctl.trials.drills.rounds import Round

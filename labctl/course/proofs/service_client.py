@@ -11,11 +11,11 @@ from typing import Final, NamedTuple
 from labctl.base.deadline import scaled
 from labctl.base.errors import LabError
 from labctl.base.run import RunResult
+from labctl.client.history import ClientRequest, RequestLog, longest_outage
+from labctl.client.program import Requests
 from labctl.course.checks.problem import PROBLEM
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.check_types import ExerciseService
-from labctl.diagnose import ledger
-from labctl.diagnose.ledger import ServiceReply
 from labctl.guest import scripts
 
 UNIT: Final = "labctl-client"
@@ -27,25 +27,24 @@ STOP: Final = f"systemctl stop {UNIT} 2>/dev/null"
 # The command is in a file, because systemd would expand the variables in an argument.
 START: Final = f"""
 {STOP}; rm -rf {DIRECTORY}; mkdir {DIRECTORY} && cd {DIRECTORY} || exit
-cat >client.py && printf '%s\\n' "$1" >command && : >ledger || exit
+cat >client.py && printf '%s\\n' "$1" >command && : >history || exit
 life=$2; shift 2
 systemd-run --quiet --collect --unit={UNIT} --setenv=HOME=/root --property=StandardError=null \\
-  sh -c "sleep $life | python3 -IS {DIRECTORY}/client.py $* bash {DIRECTORY}/command"
+  sh -c "sleep $life | python3 -IS {DIRECTORY}/client.py $* >>{DIRECTORY}/history"
 """
 
 
 class ClientRecord(NamedTuple):
-    """The replies that the client has received up to `now`, by its node's clock."""
+    """The requests that the service has acknowledged up to `now`, by the client's clock."""
 
     now: float
-    replies: list[ServiceReply]
+    replies: list[ClientRequest]
 
     @property
     def outage(self) -> float:
         """The longest time without a reply since the first one, in seconds."""
-        if not self.replies:
-            return 0.0
-        return ledger.longest_gap(self.replies, self.replies[0].at, self.now).seconds
+        first_reply = min((reply.end or self.now for reply in self.replies), default=self.now)
+        return longest_outage(self.replies, first_reply, self.now).seconds
 
 
 class ProofClient:
@@ -97,25 +96,24 @@ class ProofClient:
 
     @contextlib.contextmanager
     def working(self) -> Iterator[None]:
-        """During the block, run a background client that logs each reply of the service in a ledger.
+        """During the block, run a background client that records its requests.
 
         It keeps writing numbers, or keeps reading if the service has no command for writing.
         """
         timeout_factor = self._env.engine.timeout_factor
+        command = ["bash", f"{DIRECTORY}/command"]
         if self._service.write is None:
-            command = self._service.read
-            # In the mode "probe", client.py counts each successful run of the command as a reply.
-            arguments = ["probe", f"{DIRECTORY}/ledger", str(timeout_factor)]
+            requests = Requests("run", command)
         else:
-            command = self._service.write
-            arguments = ["write", f"{DIRECTORY}/ledger", str(timeout_factor), str(self._next_number)]
+            requests = Requests("pipe", command, self._next_number)
             # Skip the numbers that the background client may use: at most one per millisecond.
             self._next_number += round(LIFE_SECONDS * 1000)
             self.has_written = True
         lifetime = f"{scaled(LIFE_SECONDS, timeout_factor):.0f}"
-        script = PROBLEM + command  # PROBLEM defines the shell function `problem`, which the command may call
+        # PROBLEM defines the shell function `problem`, which the command may call.
+        script = PROBLEM + (self._service.write or self._service.read)
         # START reads the client's program from stdin, and starts it as a systemd unit. The second "sh" is $0.
-        argv = ["sh", "-c", START, "sh", script, lifetime, *arguments]
+        argv = ["sh", "-c", START, "sh", script, lifetime, *requests.words(timeout_factor)]
         try:
             self._node.run(argv, timeout=COMMAND_SECONDS, stdin=scripts.source("client.py"))
             yield
@@ -135,13 +133,14 @@ class ProofClient:
         return record
 
     def _record(self, before_reading: str) -> ClientRecord:
-        """Return the time on the client's node, and the replies in the client's ledger.
+        """Return the time on the client's node, and the replies in the client's history.
 
-        before_reading: shell code that runs after the time is taken, and before the ledger is read.
+        before_reading: shell code that runs after the time is taken, and before the history is read.
         """
-        script = f"date +%s.%N\n{before_reading}\ncat {DIRECTORY}/ledger"
+        script = f"date +%s.%N\n{before_reading}\ncat {DIRECTORY}/history"
         now, _, lines = self._node.run(["sh", "-c", script], timeout=COMMAND_SECONDS).stdout.partition("\n")
-        return ClientRecord(float(now), ledger.parse(lines))
+        requests = RequestLog(lines.splitlines()).requests()
+        return ClientRecord(float(now), [request for request in requests if request.acknowledged])
 
     def _run(self, command: str, stdin: str | None = None) -> RunResult:
         argv = ["bash", "-c", PROBLEM + command]

@@ -1,7 +1,7 @@
-"""The web shop of the lessons, and its customers. Orders and receipts are records of drill_log.py.
+"""The web shop of the lessons. Orders and receipts are records of drill_log.py.
 
 shop.py serve ADDRESS DISK          confirms an order (POST /NUMBER) once it is on the disk
-shop.py order ADDRESS DISK FIRST    a customer: numbers its orders from FIRST, and keeps the receipts on DISK
+shop.py keep DISK                   reads a customer's history (client.py), and keeps the receipts on DISK
 shop.py read DISK DISK...           the orders on the first disk and the receipts on the others, as JSON
 
 The receipts are on shared disks so that they can be read after the customer's node has been fenced.
@@ -9,8 +9,6 @@ The receipts are on shared disks so that they can be read after the customer's n
 
 from __future__ import annotations
 
-import contextlib
-import http.client
 import itertools
 import json
 import socket
@@ -23,7 +21,6 @@ from http.server import BaseHTTPRequestHandler
 from labctl.guest.scripts.drill_log import DrillLog
 
 ORDERS, RECEIPTS = "orders", "receipts"
-ORDER_SECONDS, TIMEOUT_SECONDS = 0.25, 1.0
 
 
 def serve(address: str, disk: str) -> None:
@@ -55,15 +52,13 @@ def serve(address: str, disk: str) -> None:
     socketserver.ThreadingTCPServer((address, 80), ShopHandler).serve_forever()
 
 
-def order(address: str, disk: str, first: str) -> None:
-    receipts, positions = DrillLog(disk, RECEIPTS), itertools.count()
-    for number in itertools.count(int(first)):
-        connection = http.client.HTTPConnection(address, timeout=TIMEOUT_SECONDS)
-        with contextlib.closing(connection), contextlib.suppress(OSError, http.client.HTTPException):
-            connection.request("POST", f"/{number}")
-            if node := connection.getresponse().read().decode():
-                receipts.write(next(positions), number, f"{time.time():.2f}", node)
-        time.sleep(ORDER_SECONDS)
+def keep(disk: str) -> None:
+    """The history leaves out the node's name while it stays the same."""
+    receipts, positions, node = DrillLog(disk, RECEIPTS), itertools.count(), ""
+    for event, number, at, *news in map(json.loads, sys.stdin):
+        if event == "acknowledged":
+            node = news[0] if news else node
+            receipts.write(next(positions), number, f"{at:.2f}", node)
 
 
 def read(disk: str, *customers: str) -> None:
@@ -77,7 +72,7 @@ def read(disk: str, *customers: str) -> None:
 if __name__ == "__main__":
     if sys.argv[1] == "serve":
         serve(*sys.argv[2:])
-    elif sys.argv[1] == "order":
-        order(*sys.argv[2:])
+    elif sys.argv[1] == "keep":
+        keep(*sys.argv[2:])
     else:
         read(*sys.argv[2:])

@@ -29,9 +29,8 @@ class ClientSite:
     transport: Transport
     node: str = ""
 
-    @property
-    def python(self) -> str:
-        return "python3" if self.node else sys.executable
+    def python(self, arguments: Sequence[str]) -> list[str]:
+        return self.command(["python3" if self.node else sys.executable, *arguments])
 
     def command(self, argv: Sequence[str]) -> list[str]:
         """Return the host command that runs argv there, with its standard input and output."""

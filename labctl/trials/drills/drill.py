@@ -12,7 +12,7 @@ from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.bubble.start import Bubble, await_podman
-from labctl.diagnose import ledger
+from labctl.client.history import OUTAGE_SECONDS, from_fault
 from labctl.nodes import fault_history
 from labctl.nodes.fault_history import MeasuredOutage
 from labctl.trials.drills import cleanup
@@ -154,8 +154,8 @@ class DrillRun:
         )
         end = time.time()
         measured = actions.observer.measure(measured)
-        outage = ledger.from_fault(testbed.outage(measured, end), began)
-        is_outage = outage.seconds >= ledger.OUTAGE_SECONDS
+        outage = from_fault(testbed.outage(measured, end), began)
+        is_outage = outage.seconds >= OUTAGE_SECONDS
         has_ended = is_outage and outage.end < end
         if has_ended and actions.service:
             fault_history.append(self.paths, MeasuredOutage(resource_of(actions.service), *outage))

@@ -12,7 +12,7 @@ from labctl.base.deadline import Deadline, WallSeconds, scaled
 from labctl.base.errors import ActionFailed, LabError, TimedOut
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
-from labctl.diagnose.ledger import Gap
+from labctl.client.history import Gap
 from labctl.trials.drills import leaders
 from labctl.trials.drills.leader_poller import LeaderPoller
 from labctl.trials.drills.leaders import LeaderSample, Tenure

@@ -6,7 +6,7 @@ from collections.abc import Collection, Sequence
 from itertools import groupby, pairwise
 from typing import NamedTuple
 
-from labctl.diagnose.ledger import Gap
+from labctl.client.history import Gap
 from labctl.trials.drills.trace import ResourceOverlap
 
 LEADER = "leader"  # in place of a resource's name

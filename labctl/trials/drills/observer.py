@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import Protocol
 
 from labctl.base.text import ProgressCallback, Text
-from labctl.diagnose.ledger import Gap
+from labctl.client.history import Gap
 from labctl.trials.drills.rounds import Round
 from labctl.trials.drills.takeover import Takeover, TakeoverRule
 

@@ -6,8 +6,8 @@ from dataclasses import dataclass, field
 
 from labctl.base.errors import LabError
 from labctl.base.not_judged import NotJudged
-from labctl.diagnose.ledger import Run
-from labctl.trials.drills.history import ClientRequest, WriteCheck
+from labctl.client.history import ClientRequest, WriteCheck
+from labctl.trials.drills.disk_log import Run
 from labctl.trials.drills.rounds import Round
 from labctl.trials.drills.settings import DrillSettings
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from labctl.base.errors import LabError
 from labctl.base.paths import lab_paths
 from labctl.base.text import Text
-from labctl.diagnose.ledger import Gap
+from labctl.client.history import Gap
 from labctl.lab import resolved
 from labctl.lab.examine import examine
 from labctl.trials.drills import instances, journals, rounds

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from labctl.diagnose.ledger import Gap
+from labctl.client.history import Gap
 from labctl.trials.drills import instances
 from labctl.trials.drills.fencing import DeviceAttempt
 from labctl.trials.drills.instances import Promotion, PromotionExcess

@@ -17,7 +17,6 @@ from labctl.base.errors import ActionFailed, LabError
 from labctl.base.text import Text
 from labctl.base.threads import in_parallel
 from labctl.base.wait import wait_until
-from labctl.diagnose.ledger import Run
 from labctl.guest import scripts
 from labctl.nodes.engine.base import UNITS, WANTS, File, at_boot
 from labctl.nodes.engine.timeout_factor import ClusterTimeouts
@@ -26,6 +25,7 @@ from labctl.nodes.storage.base import NONE
 from labctl.pacemaker.cib.building import option_set, primitive, rule_location
 from labctl.pacemaker.cib.elements import ResourceAgent
 from labctl.pacemaker.commands import CRM_MON, removal_command
+from labctl.trials.drills.disk_log import Run
 from labctl.trials.drills.members import STOP_SECONDS, Members
 
 GROUP: Final = "labctl-drill"

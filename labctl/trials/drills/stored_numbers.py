@@ -10,9 +10,9 @@ from labctl.base.deadline import Deadline
 from labctl.base.errors import ActionFailed, TimedOut
 from labctl.base.text import Text, printable
 from labctl.base.wait import NotYet, wait_until
-from labctl.diagnose.ledger import Run, interleaved_runs
 from labctl.trials.drills import service
 from labctl.trials.drills.client_site import ClientSite, describe_output
+from labctl.trials.drills.disk_log import Run, interleaved_runs
 from labctl.trials.drills.members import Members
 from labctl.trials.drills.service import BuiltInService
 

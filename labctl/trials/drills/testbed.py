@@ -14,7 +14,9 @@ from labctl.base.paths import LabPaths, lab_flag
 from labctl.base.text import ProgressCallback, Text
 from labctl.base.threads import ThreadPool, in_parallel
 from labctl.bubble.start import Bubble
-from labctl.diagnose.ledger import Gap
+from labctl.client.history import Gap, check_writes, longest_outage
+from labctl.client.process import ClientProcess
+from labctl.client.program import Requests
 from labctl.lab.transport import Transport
 from labctl.nodes.engine import unsynced_writes
 from labctl.nodes.engine.flush import flush_shared_disks, flush_system_disks
@@ -22,7 +24,6 @@ from labctl.nodes.storage.base import NONE
 from labctl.trials.drills import pacemaker_setup, stored_numbers
 from labctl.trials.drills.actions import ClusterActions
 from labctl.trials.drills.client_site import ClientSite
-from labctl.trials.drills.history import check_writes, longest_outage
 from labctl.trials.drills.kept_writes import KeptWrites
 from labctl.trials.drills.leader_observer import LeaderObserver
 from labctl.trials.drills.leader_poller import LeaderPoller
@@ -33,7 +34,6 @@ from labctl.trials.drills.rounds import Round
 from labctl.trials.drills.service import PORT, BuiltInService
 from labctl.trials.drills.settings import DrillSettings
 from labctl.trials.drills.stored_numbers import StoredNumbers
-from labctl.trials.drills.workload import Workload
 
 PROMPT_ANSWER_SECONDS = 2.0  # before the cluster is asked whether it is idle, which takes seconds
 ANSWER_SECONDS = 30.0  # while the cluster may still be recovering
@@ -56,7 +56,7 @@ class Testbed:
 
     actions: ClusterActions
     outcome: DrillOutcome
-    workload: Workload | None = None
+    workload: ClientProcess | None = None
     read: Callable[..., StoredNumbers] | None = None
     earlier: frozenset[int] = field(default_factory=frozenset)
     kept_writes: KeptWrites | None = None
@@ -185,10 +185,14 @@ def _start_client(testbed: Testbed, site: ClientSite, built_in: BuiltInService |
     elif built_in and built_in.disk:
         testbed.read = lambda **_: stored_numbers.from_disk(members, built_in)
     started, first = time.time(), max(testbed.earlier, default=0) + 1
+    requests = None
     if built_in:
-        testbed.workload = Workload(paths, site, "ask", first, str(built_in.address), str(PORT))
+        requests = Requests("udp", [str(built_in.address), str(PORT)])
     elif command := settings.write or settings.probe:
-        testbed.workload = Workload(paths, site, "run", first, *command)
+        requests = Requests("run", command, first)
+    if requests:
+        file = paths.logs / "drill.history"
+        testbed.workload = ClientProcess(requests, site.python, members.engine.timeout_factor, file)
     testbed.outcome = replace(testbed.outcome, started=started, has_client=testbed.workload is not None)
 
 
@@ -209,7 +213,7 @@ def _require_working_client(testbed: Testbed) -> None:
     if settings.write and testbed.workload and testbed.read:
         history = testbed.workload.history()
         stored = testbed.read(timeout=FIRST_READ_SECONDS).numbers
-        if lost := check_writes(history, stored, earlier=frozenset()).lost:
+        if lost := check_writes(history, stored).lost:
             raise ActionFailed(
                 Text(
                     "The command of --write succeeded for {number}, but that of --read does not print it.",

@@ -1,4 +1,4 @@
-"""Drills: what is judged from ledgers and witnesses, the seeded choice of faults, and the reports."""
+"""Drills: what is judged from histories and witnesses, the seeded choice of faults, and the reports."""
 
 from __future__ import annotations
 
@@ -12,13 +12,12 @@ from junitparser import JUnitXml
 
 from labctl.api.trials.drill_result import DrillFault, DrillResult
 from labctl.cli.lab_commands.drill import table
-from labctl.diagnose import ledger
+from labctl.client.history import ClientRequest, Gap, WriteCheck
 from labctl.diagnose.checks.report import write_junit
-from labctl.diagnose.ledger import Gap, Run, ServiceReply
 from labctl.labfile.twin.report import TwinWarning
-from labctl.trials.drills import plan, power_restorer, rounds, trace
+from labctl.trials.drills import disk_log, plan, power_restorer, rounds, trace
+from labctl.trials.drills.disk_log import Run
 from labctl.trials.drills.fencing import DeviceAttempt, parse_attempts
-from labctl.trials.drills.history import ClientRequest, WriteCheck
 from labctl.trials.drills.instances import Promotion, PromotionExcess
 from labctl.trials.drills.leader_observer import leader_candidates
 from labctl.trials.drills.outcome import DrillOutcome
@@ -35,33 +34,17 @@ HOSTS = {f"{node}.example.com": node for node in NODES}
 FAILOVER = DrillStep(1, "failover")
 
 
-# -- the ledger and the disk -----------------------------------------------------------
-
-
-def test_a_ledger_without_its_unfinished_line() -> None:
-    text = "0 100.5 ab12 node1\n1 100.6 ab12 node1\n2 100.7 ab1"
-    assert ledger.parse(text) == [
-        ServiceReply(0, 100.5, "ab12", "node1"),
-        ServiceReply(1, 100.6, "ab12", "node1"),
-    ]
-    assert ledger.parse("7 100.5\n") == [ServiceReply(7, 100.5)]  # a probe has nobody to name
+# -- the disk --------------------------------------------------------------------------
 
 
 def test_two_writers_at_a_time_leave_their_traces() -> None:
     first, other = Run("a", "node1", 0, 9), Run("b", "node2", 10, 12)
-    assert ledger.interleaved_runs([first, other]) == []
+    assert disk_log.interleaved_runs([first, other]) == []
     assert (
-        ledger.interleaved_runs([first, replace(first, first=11, last=20), other]) == []
+        disk_log.interleaved_runs([first, replace(first, first=11, last=20), other]) == []
     )  # it only missed a question
     back = Run("a", "node1", 13, 20)
-    assert ledger.interleaved_runs([first, other, back]) == [back]
-
-
-def test_the_longest_gap_counts_from_the_fault_to_the_end() -> None:
-    answers = [ServiceReply(number, at) for number, at in enumerate((99.0, 100.2, 104.0, 104.1))]
-    assert ledger.longest_gap(answers, 100.0, 105.0) == Gap(100.2, 104.0)
-    assert ledger.longest_gap(answers, 100.0, 115.0) == Gap(104.1, 115.0)
-    assert ledger.longest_gap([], 100.0, 115.0).seconds == 15
+    assert disk_log.interleaved_runs([first, other, back]) == [back]
 
 
 # -- witnesses -------------------------------------------------------------------------
@@ -285,7 +268,9 @@ GOOD = Round(
     recovered=18.1,
     healthy_after=30.0,
 )
-END = DrillOutcome("default", (GOOD,), history=(ClientRequest(1, 99.0, 99.1, True),), writes=WriteCheck())
+END = DrillOutcome(
+    "default", (GOOD,), history=(ClientRequest(1, 99.0, 99.1, "acknowledged"),), writes=WriteCheck()
+)
 
 
 def failures(end: DrillOutcome) -> list[str]:

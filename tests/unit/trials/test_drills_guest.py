@@ -15,10 +15,10 @@ import pytest
 
 from labctl.base.run import run, spawn
 from labctl.base.wait import wait_until
-from labctl.diagnose import ledger
-from labctl.diagnose.ledger import Run
 from labctl.guest.scripts import drill_log, drill_watch
 from labctl.pacemaker.commands import CRM_MON
+from labctl.trials.drills import disk_log
+from labctl.trials.drills.disk_log import Run
 from labctl.trials.drills.trace import parse
 
 pytestmark = pytest.mark.minutes(0.3)
@@ -94,7 +94,7 @@ def test_two_services_on_one_disk_lose_writes_and_are_seen(disk) -> None:
     stored = {number for run in written(disk) for number in range(run.first, run.last + 1)}
     assert stored == {*range(13), *range(103, 110)}
     log.write(15, 13, "a", "node1")
-    assert {run.node for run in ledger.interleaved_runs(written(disk))} == {"node1", "node2"}
+    assert {run.node for run in disk_log.interleaved_runs(written(disk))} == {"node1", "node2"}
 
 
 def test_a_service_answers_what_is_on_the_disk(disk, tmp_path) -> None:

@@ -1,6 +1,5 @@
 """The pure functions of a drill's history, and its reports."""
 
-import json
 import random
 from dataclasses import replace
 from xml.etree import ElementTree as ET
@@ -8,12 +7,10 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from labctl import Context
-from labctl.api.trials import drill_files
+from labctl.api.trials import drill_files, request_counts
 from labctl.api.trials.drill_result import DrillResult
 from labctl.base.not_judged import NotJudged
-from labctl.diagnose.ledger import Gap
-from labctl.trials.drills import history
-from labctl.trials.drills.history import ClientRequest, RequestLog, WriteCheck
+from labctl.client.history import ClientRequest, WriteCheck
 from labctl.trials.drills.outcome import DrillOutcome
 from labctl.trials.drills.plan import DrillStep
 from labctl.trials.drills.rounds import Round
@@ -22,11 +19,11 @@ from labctl.trials.drills.takeover import Takeover
 from labctl.trials.drills.verdict import verdict
 
 REQUESTS = (
-    ClientRequest(1, 100.0, 100.1, True),
-    ClientRequest(2, 100.5, 100.6, True),
-    ClientRequest(3, 101.0, 106.0, False),
+    ClientRequest(1, 100.0, 100.1, "acknowledged"),
+    ClientRequest(2, 100.5, 100.6, "acknowledged"),
+    ClientRequest(3, 101.0, 106.0, "timeout"),
     ClientRequest(4, 101.5),
-    ClientRequest(5, 103.0, 103.1, True),
+    ClientRequest(5, 103.0, 103.1, "acknowledged"),
 )
 FAULT = Round(
     DrillStep(1, "failover", ("node1",)),
@@ -44,54 +41,15 @@ OUTCOME = DrillOutcome(
 )
 
 
-def test_the_log_pairs_requests_with_their_ends():
-    log = RequestLog()
-    lines = [["sent", 1, 5.0], ["sent", 2, 6.0], ["sent", 3, 7.0], ["acknowledged", 2, 7.5]]
-    for line in [*lines, ["acknowledged", 2, 7.9], ["unknown", 1, 8.0, "refused"]]:
-        log.add(json.dumps(line))
-    assert log.requests() == (
-        ClientRequest(1, 5.0, 8.0),
-        ClientRequest(2, 6.0, 7.5, True),
-        ClientRequest(3, 7.0),
-    )
-    assert (log.last_acknowledged, log.last_failure) == (6.0, "refused")
-    log.add("ssh: connection lost")
-    assert "connection lost" in log.last_failure
-
-
-@pytest.mark.parametrize(
-    ("stored", "expected"),
-    [
-        ({0, 1, 2, 5}, WriteCheck()),
-        ({0, 1, 2, 3, 4, 5}, WriteCheck()),
-        ({0, 1, 3, 5}, WriteCheck(lost=(2,))),
-        ({1, 2, 5}, WriteCheck(lost=(0,))),
-        ({0, 1, 2, 5, 6}, WriteCheck(unexpected=(6,))),
-    ],
-    ids=[
-        "unknown ones are missing",
-        "unknown ones are stored",
-        "lost",
-        "an earlier one is lost",
-        "never sent",
-    ],
-)
-def test_the_set_check(stored, expected):
-    assert history.check_writes(REQUESTS, stored, earlier={0}) == expected
-
-
-def test_the_outage_is_the_longest_time_between_acknowledgements():
-    assert history.longest_outage(REQUESTS, 100.0, 104.0) == Gap(100.6, 103.1)
-
-
 @pytest.mark.parametrize("seed", range(5))
 def test_every_request_is_counted_once_in_few_intervals(seed):
     rng = random.Random(seed)  # noqa: S311
     span = rng.choice([0.1, 199.9, 200, 18_000])
-    requests = [ClientRequest(n, rng.uniform(-0.5, span), None, rng.random() < 0.8) for n in range(2000)]
+    results = ["acknowledged"] * 4 + ["pending"]
+    requests = [ClientRequest(n, rng.uniform(-0.5, span), None, rng.choice(results)) for n in range(2000)]
     lost = [request.number for request in requests if request.acknowledged][::7]
-    counts = history.count_requests(requests, lost, 0.0)
-    assert len(counts.lost) <= history.MAX_INTERVALS
+    counts = request_counts.count_requests(requests, lost, 0.0)
+    assert len(counts.lost) <= request_counts.MAX_INTERVALS
     assert sum(counts.lost) == len(lost)
     assert sum(counts.unknown) == sum(not request.acknowledged for request in requests)
     assert sum(counts.acknowledged + counts.unknown + counts.lost) == len(requests)
@@ -99,11 +57,11 @@ def test_every_request_is_counted_once_in_few_intervals(seed):
 
 def test_a_request_that_waited_through_an_outage_does_not_hide_it():
     waiting = [
-        ClientRequest(1, 0.1, 0.2, True),
-        ClientRequest(2, 1.1, 3.0, True),
-        ClientRequest(3, 2.1, 3.0, True),
+        ClientRequest(1, 0.1, 0.2, "acknowledged"),
+        ClientRequest(2, 1.1, 3.0, "acknowledged"),
+        ClientRequest(3, 2.1, 3.0, "acknowledged"),
     ]
-    assert history.count_requests(waiting, (), 0.0).acknowledged == [1, 0, 0, 2]
+    assert request_counts.count_requests(waiting, (), 0.0).acknowledged == [1, 0, 0, 2]
 
 
 def page_of(outcome, language="en"):

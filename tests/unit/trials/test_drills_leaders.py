@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from labctl.diagnose.ledger import Gap
+from labctl.client.history import Gap
 from labctl.trials.drills import leader_observer, leaders
 from labctl.trials.drills.leader_observer import LeaderObserver
 from labctl.trials.drills.leaders import LeaderSample

@@ -13,15 +13,16 @@ import pytest
 from labctl.base.errors import ActionFailed
 from labctl.base.run import spawn
 from labctl.base.wait import wait_until
+from labctl.client.history import WriteCheck
+from labctl.client.process import ClientProcess
+from labctl.client.program import Requests
 from labctl.guest.scripts import drill_log
 from labctl.labfile.load import load_lab
 from labctl.trials.drills import stored_numbers, testbed
 from labctl.trials.drills.client_site import ClientSite
-from labctl.trials.drills.history import WriteCheck
 from labctl.trials.drills.leader_poller import LeaderPoller
 from labctl.trials.drills.members import Members
 from labctl.trials.drills.settings import DrillSettings
-from labctl.trials.drills.workload import Workload
 from tests.fakes.engine import FakeEngine
 from tests.rig.errors import raises_code
 
@@ -30,8 +31,8 @@ TIMEOUT = 60.0
 NODES = ("db1", "db2", "app")
 
 
-def here(timeout_factor=1.0):
-    return ClientSite(SimpleNamespace(timeout_factor=timeout_factor), SimpleNamespace(bubble=BUBBLE))
+def here():
+    return ClientSite(SimpleNamespace(timeout_factor=1.0), SimpleNamespace(bubble=BUBBLE))
 
 
 def shell(script):
@@ -47,7 +48,7 @@ def _directories(paths, tmp_path, monkeypatch):
 @contextlib.contextmanager
 def running(paths, *command, timeout_factor=12.0):
     """The default factor gives each run a minute, which suffices on a busy machine."""
-    load = Workload(paths, here(timeout_factor), "run", 1, *command)
+    load = ClientProcess(Requests("run", command), here().python, timeout_factor, paths.logs / "history")
     try:
         yield load
     finally:
@@ -73,7 +74,7 @@ def test_the_built_in_service_acknowledges_what_the_client_sends(paths, tmp_path
         port = str(free.getsockname()[1])
     argv = [sys.executable, "-IS", drill_log.__file__, "serve", tmp_path / "pid", "127.0.0.1", port, "drill"]
     service = spawn(argv, log_file=tmp_path / "log")
-    load = Workload(paths, here(), "ask", 1, "127.0.0.1", port)
+    load = ClientProcess(Requests("udp", ["127.0.0.1", port]), here().python, 1.0, paths.logs / "history")
     try:
         assert load.is_answered(timeout=TIMEOUT), load.last_failure()
         service.kill()

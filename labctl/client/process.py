@@ -1,35 +1,43 @@
-"""Runs a drill's client (labctl/guest/scripts/drill_client.py) and reads its history."""
+"""Runs the client (labctl/guest/scripts/client.py) from the host, and reads its history."""
 
 from __future__ import annotations
 
 import contextlib
 import os
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from pathlib import Path
 
 from labctl.base.deadline import Deadline
 from labctl.base.errors import TimedOut
-from labctl.base.paths import LabPaths
 from labctl.base.run import kill_group, spawn
 from labctl.base.text import Text
 from labctl.base.wait import wait_until
+from labctl.client.history import ClientRequest, RequestLog
+from labctl.client.program import Requests
 from labctl.guest import scripts
-from labctl.trials.drills.client_site import ClientSite
-from labctl.trials.drills.history import ClientRequest, RequestLog
 
 END_SECONDS = 10.0
 
 
-class Workload:
-    """A running client. action, first, arguments: its command line."""
+class ClientProcess:
+    """A running client.
 
-    def __init__(self, paths: LabPaths, site: ClientSite, action: str, first: int, *arguments: str) -> None:
-        self._timeout_factor = site.engine.timeout_factor
+    python: the host's command that runs Python with these arguments, at the place of the client.
+    file: receives the history while the client runs.
+    """
+
+    def __init__(
+        self,
+        requests: Requests,
+        python: Callable[[Sequence[str]], list[str]],
+        timeout_factor: float,
+        file: Path,
+    ) -> None:
+        self._timeout_factor, self._file = timeout_factor, file
         self._log, self._position, self._has_ended = RequestLog(), 0, False
-        self._file = paths.logs / "drill.history"
         self._file.unlink(missing_ok=True)
-        client = [site.python, "-IS", "-c", scripts.source("drill_client.py")]
-        argv = site.command([*client, action, str(self._timeout_factor), str(first), *arguments])
+        argv = python(["-IS", "-c", scripts.source("client.py"), *requests.words(timeout_factor)])
         reader, self._writer = os.pipe()
         try:
             self._client = spawn(argv, log_file=self._file, stdin=reader)
@@ -77,7 +85,7 @@ class Workload:
         self._has_ended = True
         os.close(self._writer)
         with contextlib.suppress(TimedOut):
-            ended = Text("the drill's client to exit")
+            ended = Text("the client to exit")
             deadline = Deadline(END_SECONDS, self._timeout_factor)
             wait_until(ended, lambda: self._client.poll() is not None, timeout=deadline)
         if self._client.poll() is None:  # afterwards its id may belong to another process

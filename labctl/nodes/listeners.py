@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
+FIRST_RANDOM_PORT = 32768  # the default of net.ipv4.ip_local_port_range
 # A line of `ss -Hltnp`: state, two queues, ADDRESS[%INTERFACE]:PORT, the peer, and the first process.
 LINE = re.compile(
     r"^LISTEN +\d+ +\d+ +\[?(?P<address>[^\s\]%]+)\]?(?:%\S+)?:(?P<port>\d+) +\S+ *"

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import shlex
 from typing import Annotated, Any, Literal
-from urllib.parse import urlsplit
 
 from pydantic import Field, TypeAdapter, model_validator
 
@@ -13,15 +11,14 @@ from labctl.api.course.following import start_anywhere
 from labctl.api.course.session import Course
 from labctl.api.lab import Lab
 from labctl.api.power import PowerAction
-from labctl.api.watching.services import address_in_lab
-from labctl.base.errors import UsageError
-from labctl.base.text import Text
 from labctl.web.protocol import Incoming
 
 # A word must not begin with a dash: the command that is shown, or one that labctl runs, would see an option.
 Word = Annotated[str, Field(max_length=200, pattern=r"^([^-\x00-\x1f][^\x00-\x1f]*)?$")]
 Line = Annotated[str, Field(max_length=500, pattern=r"^[^\x00-\x1f]*$")]
-ServiceUrl = Annotated[str, Field(max_length=200, pattern=r"^http://[0-9.]+(:[0-9]{1,5})?(/[\w./~%?=&-]*)?$")]
+ServiceUrl = Annotated[
+    str, Field(max_length=200, pattern=r"^[a-z]+://[0-9.]+(:[0-9]{1,5})?(/[\w./~%?=&-]*)?$")
+]
 Words = Annotated[tuple[Word, ...], Field(max_length=64)]
 # For `power` and `course.solve`, it depends on the arguments.
 DESTRUCTIVE = frozenset(
@@ -184,7 +181,7 @@ class DeleteSnapshot(PageAction):
 
 
 class DrillRequest(PageAction):
-    """A drill. The page must not run commands on the host, so it gives a `url` for curl, not a `probe`."""
+    """A drill. The page must not run commands on the host, so its `probe` can only be a `url`."""
 
     action: Literal["drill"]
     name: Literal["failover", "split-brain", "cts", "random"]
@@ -206,31 +203,12 @@ class DrillRequest(PageAction):
         return ["drill", self.name, *_options(**self._given())]
 
     def run(self, lab: Lab, _: Course) -> Result:
-        if self.url:
-            _require_in_lab(self.url, lab)
         # The server's working directory is not the user's.
         return lab.drill(self.name, evidence=lab.paths.logs / "evidence", **self._given())
 
     def _given(self) -> dict[str, Any]:
-        given = self.model_dump(exclude={"action", "name", "url"})
-        if self.url:
-            given["probe"] = shlex.join(
-                ["curl", "-qsSf", "--noproxy", str(urlsplit(self.url).hostname), self.url]
-            )
+        given = self.model_dump(exclude={"action", "name", "url"}) | {"probe": self.url}
         return {key: value for key, value in given.items() if value not in (None, "")}
-
-
-def _require_in_lab(url: str, lab: Lab) -> None:
-    """Raises UsageError."""
-    description = lab.description()
-    if address_in_lab(urlsplit(url).hostname or "", description):
-        return
-    subnets = [network.subnet for network in description.networks]
-    raise UsageError(
-        Text("{url} is not an address in this lab.", url=url),
-        fix=Text("use an address in one of these networks: {subnets}", subnets=", ".join(map(str, subnets))),
-        code="drill.invalid_option",
-    )
 
 
 class ExerciseAction(PageAction):

@@ -11,6 +11,7 @@ from typing import Literal, TypedDict
 from labctl.base.errors import UsageError, unknown
 from labctl.base.paths import lab_flag
 from labctl.base.text import Text
+from labctl.client import program
 from labctl.labfile.model import LabSpec
 from labctl.labfile.other_lab import no_cluster
 from labctl.trials.drills.settings import Argv, DrillSettings
@@ -103,10 +104,15 @@ def settings_of(name: str, options: DrillOptions, lab: LabSpec) -> DrillSettings
         raise no_cluster(lab.name)
     if not lab.cluster.enabled and not leader:
         raise no_cluster(lab.name, fix=f"labctl drill {name} --leader COMMAND{lab_flag(lab.name)}")
+    probe = _probe_command(options.get("probe"), is_on_host=not client)
+    url = probe[0] if _is_url(probe) else ""
+    if url:
+        program.asking(url, lab, "same")  # refuses an address outside the lab
     return DrillSettings(
         resource=options.get("resource") or "",
         leader=leader,
-        probe=_probe_command(options.get("probe"), is_on_host=not client),
+        probe=() if url else probe,
+        url=url,
         write=_shell_command(options.get("write")),
         read=_shell_command(options.get("read")),
         client=lab.node(client).name if client else "",
@@ -128,9 +134,13 @@ def _probe_command(probe: UserCommand, *, is_on_host: bool) -> Argv:
             Text("Cannot parse the command {command!r}: {error}", command=probe, error=error)
         ) from None
     # NAME=value may come first, as in a shell.
-    if argv and is_on_host and "=" not in argv[0] and shutil.which(argv[0]) is None:
+    if argv and is_on_host and not _is_url(argv) and "=" not in argv[0] and shutil.which(argv[0]) is None:
         raise _invalid(Text("The program {program!r} was not found on this host.", program=argv[0]))
     return tuple(argv)
+
+
+def _is_url(argv: Sequence[str]) -> bool:
+    return len(argv) == 1 and "://" in argv[0]
 
 
 def _invalid(message: str) -> UsageError:

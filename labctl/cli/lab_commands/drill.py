@@ -47,7 +47,11 @@ LeaderOption = Annotated[
 ]
 ProbeOption = Annotated[
     str | None,
-    typer.Option("--probe", metavar="COMMAND", help="Command that exits with 0 while the service works."),
+    typer.Option(
+        "--probe",
+        metavar="COMMAND",
+        help="Command that exits with 0 while the service works, or a URL to request.",
+    ),
 ]
 WriteOption = Annotated[
     str | None,

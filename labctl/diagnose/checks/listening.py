@@ -72,12 +72,12 @@ def servers_at_addresses(roster: Roster, facts: Facts) -> Iterator[ServerAtAddre
         report = facts.get(machine)
         if not isinstance(report, NodeFacts) or report.cluster is None or not report.listeners:
             continue
-        agents = _agents_running_on(report.cluster, roster.name_of(machine))
+        agents = agents_running_on(report.cluster, roster.name_of(machine))
         complete = [address for address in report.addresses if address.companions <= agents.keys()]
         of_services = [socket for socket in report.listeners if socket.port not in PORTS_OF_THE_NODE]
         for name, agent in agents.items():
             ips = [address.ip for address in complete if name in address.companions]
-            sockets = [socket for socket in of_services if socket.program in _programs_of(agent)]
+            sockets = [socket for socket in of_services if socket.program in programs_of(agent)]
             if ips and sockets:
                 is_reachable = any(socket.accepts(ip) for socket in of_services for ip in ips)
                 yield ServerAtAddress(name, machine, ips, sockets, is_reachable)
@@ -99,7 +99,7 @@ def check_listening(roster: Roster, facts: Facts) -> list[CheckResult]:
     return [judged("resources.listening", None, problems, good=good, hint=hint)]
 
 
-def _agents_running_on(view: ClusterView, node: str | None) -> dict[str, str]:
+def agents_running_on(view: ClusterView, node: str | None) -> dict[str, str]:
     """The agent of each primitive that has finished its start on a node, by its id."""
     return {
         primitive_of(instance.id): instance.agent
@@ -108,6 +108,6 @@ def _agents_running_on(view: ClusterView, node: str | None) -> dict[str, str]:
     }
 
 
-def _programs_of(agent: str) -> list[str]:
+def programs_of(agent: str) -> list[str]:
     name = agent.rpartition(":")[2]  # of systemd:httpd or ocf:heartbeat:apache
     return [program for word, programs in PROGRAMS_OF.items() if word in name for program in programs]

@@ -317,8 +317,9 @@ def greet_mysql(server: socket.socket) -> str:
 
     The packets are those of MariaDB's manual, "Connection": a login without a password, and COM_QUIT.
     """
-    if not server.recv(4096):
-        raise WrongAnswer("the server closed the connection")
+    greeting, host_not_allowed = server.recv(4096)[4:], b"\xff" + struct.pack("<H", 1130)
+    if greeting[:1] in (b"", b"\xff") and not greeting.startswith(host_not_allowed):
+        raise WrongAnswer(greeting[3:].decode(errors="replace") or "the server closed the connection")
     protocol_41, secure_connection, utf8 = 0x200, 0x8000, 33
     login = struct.pack("<IIB23x", protocol_41 | secure_connection, 1 << 24, utf8) + b"labctl\0\0"
     with contextlib.suppress(ConnectionError):  # it has already turned this host away

@@ -15,11 +15,15 @@ ADDRESS_AGENTS = frozenset({"IPaddr", "IPaddr2"})
 
 @dataclass(frozen=True)
 class ManagedAddress:
-    """companions: the primitives of its group, itself included, and of what is always colocated with that."""
+    """companions: the primitives of its group, itself included, and of what is always colocated with that.
+
+    names: the ids of these primitives, and of their groups and clones.
+    """
 
     resource: str
     ip: str
     companions: frozenset[str]
+    names: frozenset[str]
 
 
 @lru_cache(maxsize=4)
@@ -40,7 +44,8 @@ def parse_addresses(text: str) -> tuple[ManagedAddress, ...]:
             outermost = cib.lineage(primitive)[-1]
             together = {outermost}.union(*(tied for tied in colocations if outermost in tied))
             companions = frozenset(name for resource in together for name in cib.members(resource))
-            addresses.append(ManagedAddress(primitive.get("id", ""), ip, companions))
+            names = frozenset(name for name, resource in outermost_of.items() if resource in together)
+            addresses.append(ManagedAddress(primitive.get("id", ""), ip, companions, names))
     return tuple(addresses)
 
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from labctl.base.deadline import Deadline, scaled
 from labctl.base.errors import ActionFailed, LabError, TimedOut
 from labctl.base.paths import LabPaths
-from labctl.base.text import Text, printable
+from labctl.base.text import Text
 from labctl.base.threads import in_parallel
 from labctl.base.wait import wait_until
 from labctl.bubble.faults import client
@@ -127,9 +127,7 @@ class ClusterActions:
         """Record whether the service runs and replies as the rule requires. Call this during the fault."""
         takeover = self.observer.await_takeover(rule, self.began or 0.0)
         if takeover.nodes and (failure := self.client_failure()) is not None:
-            output = printable(" ".join(failure.split()))
-            causes = (Text("the last request gave: {output}", output=output),) if output else ()
-            takeover = replace(takeover, responded=False, causes=causes)
+            takeover = replace(takeover, responded=False, last_failure=failure)
         self.takeover = takeover
         return takeover
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections.abc import Sequence
 
@@ -12,6 +13,19 @@ from labctl.trials.drills.rounds import Round
 
 SHOWN = 5  # items of a list in a message
 CUT_SHORT = Text("not tested, because the drill was interrupted")
+# As labctl's own client, `curl -Sf` and wget report it.
+HTTP_STATUS = re.compile(r"(?:\bHTTP|returned error:|\bERROR) ([1-5]\d\d)\b")
+NOT_READY = ("502", "503", "504")
+
+
+def wrong_answer_advice(output: str) -> str:
+    """Say what to do about the HTTP status in a failed request's output; "" if waiting may help."""
+    status = match[1] if (match := HTTP_STATUS.search(output)) else ""
+    if not status or status in NOT_READY:
+        return ""
+    if status.startswith("5"):
+        return Text("read the web server's error log on the node that runs the service")
+    return Text("check that all nodes have the same pages, permissions and web server configuration")
 
 
 def round_values(result: Round) -> dict[str, object]:

@@ -11,6 +11,7 @@ from labctl.diagnose.checks.roster import Roster, rosters
 from labctl.lab.examine import examine
 from labctl.lab.resolved import ResolvedLab
 from labctl.lab.up.plan import Until
+from labctl.nodes.facts import Facts
 from labctl.trials.drills import cleanup
 from labctl.trials.drills.members import Members
 
@@ -24,18 +25,19 @@ TOLERATED_IN_TWIN = frozenset(
 )
 
 
-def claim(members: Members, paths: LabPaths, record: ResolvedLab, say: ProgressCallback) -> None:
-    """Reserve the lab for a drill. Raises ActionFailed if it is not healthy.
+def claim(members: Members, paths: LabPaths, record: ResolvedLab, say: ProgressCallback) -> Facts:
+    """Reserve the lab for a drill, and return the nodes' facts. Raises ActionFailed if it is not healthy.
 
     `labctl fault inject` waits during the check, and is refused once the drill's record exists.
     """
     with fault_lock(paths, members.engine.timeout_factor):
-        _require_healthy(members, paths, record, say)
+        facts = _require_healthy(members, paths, record, say)
         _require_victims(members)
         cleanup.CleanupRecord().save(paths)
+    return facts
 
 
-def _require_healthy(members: Members, paths: LabPaths, record: ResolvedLab, say: ProgressCallback) -> None:
+def _require_healthy(members: Members, paths: LabPaths, record: ResolvedLab, say: ProgressCallback) -> Facts:
     """Clean up after an interrupted drill, then validate the lab."""
     flag = lab_flag(paths.lab)
     if members.has_pacemaker and record.lab.is_plain and not members.roster.found:
@@ -94,6 +96,7 @@ def _require_healthy(members: Members, paths: LabPaths, record: ResolvedLab, say
                 message=tolerated_failure.message,
             )
         )
+    return examined.facts
 
 
 def _require_victims(members: Members) -> None:

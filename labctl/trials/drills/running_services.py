@@ -8,12 +8,12 @@ from typing import NamedTuple
 
 from labctl.base.text import Text
 from labctl.base.threads import in_parallel
+from labctl.nodes.listeners import FIRST_RANDOM_PORT
 from labctl.trials.drills.members import Members
 
 UNITS = ("systemctl", "show", "--property=Id,SubState,Type,TriggeredBy,UnitFileState", "*.service")
 SOCKETS = ("sh", "-c", "cat /proc/net/tcp*")
 LISTENING = "0A"  # TCP_LISTEN in Linux's include/net/tcp_states.h
-FIRST_RANDOM_PORT = 32768  # the default of net.ipv4.ip_local_port_range
 ON_DEMAND_TYPES = ("oneshot", "dbus")
 PER_LOGIN = "user@"
 

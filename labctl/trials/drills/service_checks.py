@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from labctl.base.paths import lab_flag
-from labctl.base.text import Joined, Text
+from labctl.base.text import Joined, Text, printable
 from labctl.diagnose.checks.result import CheckResult, failed, judged, not_judged, passed, skipped
 from labctl.trials.drills.check_texts import (
     CUT_SHORT,
@@ -14,6 +14,7 @@ from labctl.trials.drills.check_texts import (
     truncated,
     why_command,
     why_unfinished,
+    wrong_answer_advice,
 )
 from labctl.trials.drills.outcome import DrillOutcome
 from labctl.trials.drills.rounds import Round
@@ -32,8 +33,8 @@ def check_takeover(outcome: DrillOutcome) -> CheckResult:
         if not takeover.succeeded
         for clause in (_takeover_problem(result, takeover), *takeover.causes)
     ]
-    if outcome.settings.max_outage is None and any(not takeover.responded for _, takeover in observed):
-        problems.append(Text("if it needs longer to become ready, allow that with --max-outage"))
+    if silent := next((takeover for _, takeover in observed if not takeover.responded), None):
+        problems += _about_failed_request(silent.last_failure, outcome)
     good = _takeover_success(observed[0][1])
     if len(observed) > 1:
         good = Text(
@@ -43,8 +44,21 @@ def check_takeover(outcome: DrillOutcome) -> CheckResult:
     return judged("drill.takeover", None, problems, good=good, hint=why_command(outcome))
 
 
+def _about_failed_request(output: str, outcome: DrillOutcome) -> list[str]:
+    """Return the clauses that quote it, and that advise."""
+    advice = wrong_answer_advice(output)
+    if not advice and outcome.settings.max_outage is None:
+        advice = Text("if it needs longer to become ready, allow that with --max-outage")
+    quoted = output and Text("the last request gave: {output}", output=printable(" ".join(output.split())))
+    return list(filter(None, [quoted, advice]))
+
+
 def _takeover_problem(result: Round, takeover: Takeover) -> str:
     values = {"origin": takeover.origin, "nodes": abbreviated(takeover.nodes), **round_values(result)}
+    if takeover.nodes and wrong_answer_advice(takeover.last_failure):
+        return Text(
+            "the service ran on {nodes} but answered wrongly during fault {number} ({test})", **values
+        )
     if takeover.nodes:
         return Text("the service ran on {nodes} but did not respond during fault {number} ({test})", **values)
     return Text("no node took over from {origin} during fault {number} ({test})", **values)
@@ -61,10 +75,11 @@ def _takeover_success(takeover: Takeover) -> str:
 def check_answers(outcome: DrillOutcome) -> CheckResult:
     """Check the service from outside: its cluster may report it as running while it does not work."""
     if not outcome.has_client:
-        return skipped(
-            "drill.answers", None, Text("the service was not tested because --probe was not given")
-        )
-    problems = [
+        reason = Text("only Pacemaker's view was tested, because no server listens on a service address")
+        if outcome.settings.leader:
+            reason = Text("only the command of --leader was tested")
+        return skipped("drill.answers", None, Joined("; ", [reason, Text("--probe names a request to test")]))
+    problems: list[str] = [
         Text(
             "the service is running but does not respond after fault {number} ({test})",
             **round_values(result),
@@ -72,9 +87,21 @@ def check_answers(outcome: DrillOutcome) -> CheckResult:
         for result in outcome.rounds
         if result.unresponsive
     ]
+    if problems and not outcome.rounds[-1].takeover_failed:  # else drill.takeover says it
+        failures = (
+            request.output
+            for request in reversed(outcome.history)
+            if request.end and not request.acknowledged
+        )
+        problems += _about_failed_request(next(failures, ""), outcome)
     if not problems and outcome.rounds[-1].healthy_after is None:
         return skipped("drill.answers", None, why_unfinished(outcome.rounds[-1]))
     good = Text("the service responded again after every fault")
+    if outcome.settings.url:
+        answer = next((request.output for request in outcome.history if request.acknowledged), "")
+        good = Text(
+            "{url} answered again after every fault: {answer}", url=outcome.settings.url, answer=answer
+        )
     return judged("drill.answers", None, problems, good=good, hint=f"labctl status{lab_flag(outcome.lab)}")
 
 

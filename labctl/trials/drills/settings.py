@@ -14,6 +14,7 @@ class DrillSettings:
     resource: the Pacemaker resource to test.
     leader: without Pacemaker, the command that prints the node that leads the service.
     probe: a command that succeeds while the service works.
+    url: in its place, the server that the client asks by itself; given as --probe, or derived.
     write, read: the commands that store $NUMBER, and that print all stored numbers.
     client: the node that runs these commands; otherwise the host runs them, in the lab's network.
     rejoin: a command that makes a former leader a member again. It runs on that node.
@@ -23,6 +24,7 @@ class DrillSettings:
     resource: str = ""
     leader: Argv = ()
     probe: Argv = ()
+    url: str = ""
     write: Argv = ()
     read: Argv = ()
     client: str = ""

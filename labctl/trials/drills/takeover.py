@@ -30,8 +30,9 @@ class Takeover:
     at: when it started there; None if it did not have to.
     lacked_quorum: it has stopped, as its rule allows.
     fenced_each_other: every member was reset during a split.
-    responded: whether it replied to its client; True if there is no client.
-    causes: why it did not run or reply, as clauses.
+    responded: whether it replied rightly to its client; True if there is no client.
+    last_failure: if it did not, the output of the last request.
+    causes: why it did not run, as clauses.
     """
 
     origin: str
@@ -40,6 +41,7 @@ class Takeover:
     lacked_quorum: bool = False
     fenced_each_other: bool = False
     responded: bool = True
+    last_failure: str = ""
     causes: tuple[str, ...] = ()
 
     @property

@@ -16,13 +16,14 @@ from labctl.base.threads import ThreadPool, in_parallel
 from labctl.bubble.start import Bubble
 from labctl.client.history import Gap, check_writes, longest_outage
 from labctl.client.process import ClientProcess
-from labctl.client.program import Requests
+from labctl.client.program import Requests, asking
 from labctl.lab.transport import Transport
 from labctl.nodes.engine import unsynced_writes
 from labctl.nodes.engine.flush import flush_shared_disks, flush_system_disks
 from labctl.nodes.storage.base import NONE
 from labctl.trials.drills import pacemaker_setup, stored_numbers
 from labctl.trials.drills.actions import ClusterActions
+from labctl.trials.drills.check_texts import wrong_answer_advice
 from labctl.trials.drills.client_site import ClientSite
 from labctl.trials.drills.kept_writes import KeptWrites
 from labctl.trials.drills.leader_observer import LeaderObserver
@@ -156,6 +157,8 @@ def prepared(
         _save_installed_files(members)
         stack.enter_context(unsynced_writes.rule_suspended(paths, members.engine))
         testbed = Testbed(actions, outcome, kept_writes=KeptWrites(members, paths) if settings.read else None)
+        if settings.url:
+            say(Text("starting a client that asks {url}", url=settings.url))
         _start_client(testbed, site, built_in)
         if testbed.workload:
             stack.callback(testbed.workload.end)
@@ -190,6 +193,8 @@ def _start_client(testbed: Testbed, site: ClientSite, built_in: BuiltInService |
         requests = Requests("udp", [str(built_in.address), str(PORT)])
     elif command := settings.write or settings.probe:
         requests = Requests("run", command, first)
+    elif settings.url:
+        requests = asking(settings.url, members.full_lab, "same")
     if requests:
         file = paths.logs / "drill.history"
         testbed.workload = ClientProcess(requests, site.python, members.engine.timeout_factor, file)
@@ -203,9 +208,11 @@ def _require_working_client(testbed: Testbed) -> None:
         if settings.write:
             message = Text("The command of --write does not succeed.")
             raise ActionFailed(message, details=failure, code="drill.write_failed")
-        if settings.probe:
+        if settings.probe or settings.url:
             message = Text("The service is running, but the command of --probe does not succeed.")
-            fix = Text("check the address and the port in that command")
+            if settings.url:
+                message = Text("The service is running, but the request to {url} fails.", url=settings.url)
+            fix = wrong_answer_advice(failure) or Text("give --probe the service's address and port")
             raise ActionFailed(message, details=failure, fix=fix, code="drill.no_response")
         message = Text("The service is running but does not respond.")
         command = f"labctl status{lab_flag(testbed.outcome.lab)}"

@@ -30,7 +30,7 @@ def cleaned(running_lab, monkeypatch):
     calls = []
     running_lab.script(recorded.PROBE, recorded.answer())  # no corosync.conf: the lab file's cluster
     running_lab.script(["cibadmin", "--query"], RunResult((), 0, cib(primitive("db", pw="of-the-cib")), ""))
-    monkeypatch.setattr(preflight, "claim", lambda *_: None)
+    monkeypatch.setattr(preflight, "claim", lambda *_: {})
     monkeypatch.setattr(drill, "prepared", prepared)
     monkeypatch.setattr(cleanup, "clear", lambda *_: calls.append("clear"))
     for name in steps.STEPS:

@@ -208,7 +208,7 @@ def test_a_service_that_does_not_reply_during_the_fault_has_not_been_taken_over(
     made.client_failure = lambda: "connection refused"
     steps.failover(made, DrillStep(1, "failover"))
     assert not made.takeover.succeeded
-    assert "connection refused" in made.takeover.causes[0]
+    assert "connection refused" in made.takeover.last_failure
 
 
 @pytest.mark.parametrize(

@@ -18,6 +18,7 @@ from websockets.exceptions import ConnectionClosed, InvalidStatus
 from labctl.api import shell
 from labctl.api.common import host_user
 from labctl.api.lab import Lab
+from labctl.api.trials.drill_options import settings_of
 from labctl.base.context import Context
 from labctl.base.paths import LabPaths
 from labctl.base.threads import ThreadPool
@@ -327,15 +328,16 @@ def test_a_drills_address_is_only_an_ip_address_with_a_path(client, url):
 def test_a_drills_address_must_be_in_the_lab(paths):
     def run(url):
         lab = SimpleNamespace(
-            paths=paths, description=lambda: load_lab("x"), drill=lambda _, **options: options
+            paths=paths, drill=lambda name, **options: settings_of(name, options, load_lab("x"))
         )
         return ACTION.validate_python(
             {"action": "drill", "name": "failover", "resource": "web", "url": url}
         ).run(lab, None)
 
-    assert run("http://192.168.90.210:8000/a")["probe"].endswith(" http://192.168.90.210:8000/a")
-    for url in ("http://127.0.0.1/", "http://1.2/"):
-        with raises_code("drill.invalid_option"):
+    settings = run("http://192.168.90.210:8000/a")
+    assert (settings.url, settings.probe) == ("http://192.168.90.210:8000/a", ())
+    for url in ("http://127.0.0.1/", "http://1.2/", "sh://192.168.90.210/"):
+        with raises_code("service.outside_lab"):
             run(url)
 
 

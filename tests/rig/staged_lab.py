@@ -18,12 +18,11 @@ from labctl.base.context import cancellation
 from labctl.base.errors import LabError
 from labctl.base.text import Text
 from labctl.course import attempt, attempt_notes, shop
-from labctl.course.checks.journal import ExerciseEvent
 from labctl.course.records import progress
+from labctl.diagnose.incidents.recoveries import FaultReaction
 from labctl.lab import resolved
 from labctl.lab.up.options import LabOptions, settled
 from labctl.labfile.load import load_lab
-from labctl.pacemaker.log_events import LogEvent
 from labctl.web import instance
 from labctl.web.app import create_app, page_routes
 from labctl.web.server import libraries
@@ -120,8 +119,8 @@ class StagedLab:
         attempt_notes.update(lab.paths, prediction=prediction)
         for records in self._received():
             shop.save_view(lab.paths, shop.view_of(records, FAULT_AT))
-        loss = ExerciseEvent(LogEvent(FAULT_AT + 9, "left", "node1"), "node2")
-        attempt_notes.update(lab.paths, observation=experiment.observation_of(records, [loss], FAULT_AT))
+        observation = experiment.observation_of(records, [], FaultReaction(detected=9), FAULT_AT)
+        attempt_notes.update(lab.paths, observation=observation)
 
 
 def _all_missing(course):

@@ -28,6 +28,7 @@ from labctl.course.records.exam_record import StoredText
 from labctl.course.shop import ShopRecords
 from labctl.course.steps import run_steps
 from labctl.diagnose.checks.timeline import event_sentence
+from labctl.diagnose.incidents.recoveries import FaultReaction, reaction_to_fault
 from labctl.lab import lock
 from labctl.nodes import fault_history
 from labctl.nodes.fault_history import MeasuredOutage
@@ -118,8 +119,8 @@ def _observe(
         missing_evidence = ""
         has_lasting_outcome = state == experiment.outcome and records.now - state_since >= experiment.hold
         if has_lasting_outcome:
-            events = _events(env, exercise, experiment, fault_time)
-            observation = observation_of(records, events, fault_time)
+            events, reaction = _read_journals(env, exercise, experiment, fault_time)
+            observation = observation_of(records, events, reaction, fault_time)
             missing_evidence = _missing_evidence(experiment, events, observation)
             if not missing_evidence:
                 break
@@ -199,9 +200,9 @@ def _clock_offset(env: ExerciseEnv) -> float:
     return on_nodes - nearest_on_host
 
 
-def _events(
+def _read_journals(
     env: ExerciseEnv, exercise: Exercise, experiment: Experiment, began: float
-) -> list[ExerciseEvent]:
+) -> tuple[list[ExerciseEvent], FaultReaction]:
     """Return the events in the journals of the nodes that still respond, since the time `began`."""
     programs = {pattern.program for pattern in experiment.events if pattern.program}
 
@@ -214,21 +215,21 @@ def _events(
     names_by_id = {node.node_id or node.index: node.hostname for node in env.lab.nodes}
     members_by_node = dict.fromkeys(journals, names_by_id)  # all nodes are in the same cluster
     records = journal.records(journals, members_by_node, programs)
-    return [record for record in records if record.event.at >= began]
+    by_hostname = {env.lab.node(node).hostname: lines for node, lines in journals.items()}
+    reaction = reaction_to_fault(by_hostname, names_by_id, began)
+    return [record for record in records if record.event.at >= began], reaction
 
 
-def observation_of(records: ShopRecords, events: Sequence[ExerciseEvent], began: float) -> LessonObservation:
+def observation_of(
+    records: ShopRecords, events: Sequence[ExerciseEvent], reaction: FaultReaction, began: float
+) -> LessonObservation:
     """Summarize an experiment as measurements and a timeline. began: the time of the fault."""
-
-    def seconds_after_fault(*kinds: str) -> list[float]:
-        return [round(record.event.at - began, 1) for record in events if record.event.kind in kinds]
-
     outage = records.outage(began)
     measured = Measurements(
         before=records.servers[0],
         after=records.servers[-1],
-        detected=min(seconds_after_fault("left", "quorum-lost"), default=None),
-        fenced=max(seconds_after_fault("fenced"), default=None),
+        detected=reaction.detected,
+        fenced=max(reaction.fencings, default=None),
         outage=round(outage.seconds, 1),
         confirmed=len(records.confirmed),
         lost=records.lost,

@@ -76,7 +76,7 @@ class Experiment(Frozen):
 class Measurements(Frozen):
     """before, after: the node that served first, and the last one that began to serve.
 
-    detected, fenced: seconds from the fault to the first loss of a node or quorum, and the last fencing.
+    detected, fenced: seconds from the fault to its detection, and to the last fencing.
     outage: the longest time without a confirmation, in seconds.  confirmed, lost: numbers of orders.
     """
 

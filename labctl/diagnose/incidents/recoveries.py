@@ -8,7 +8,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Self
+from typing import NamedTuple, Self
 
 from labctl.diagnose.incidents.consequences import listed_steps
 from labctl.diagnose.incidents.draft import IncidentDraft
@@ -18,7 +18,7 @@ from labctl.diagnose.incidents.lab_history import apply_history
 from labctl.diagnose.incidents.linking import find_incidents
 from labctl.diagnose.incidents.losses import NodeLoss
 from labctl.diagnose.incidents.recovery_outcome import SKEW_SECONDS
-from labctl.diagnose.incidents.recovery_steps import Milestone, detection_of, milestones_of
+from labctl.diagnose.incidents.recovery_steps import Milestone, detection_of, milestones_of, tenths
 from labctl.nodes.fault_history import FaultHistory
 from labctl.pacemaker.log_events import NODE_EVENT_KINDS, LogEvent, logged_events, reported_event
 from labctl.pacemaker.logs import events
@@ -83,6 +83,31 @@ def find_recoveries(
     apply_history(drafts, history)
     step_records = {step.record for draft in drafts for step in draft.steps}
     return [_recovery(draft, index, step_records, resources) for draft in drafts]
+
+
+class FaultReaction(NamedTuple):
+    """When a cluster first detected a fault, and when it fenced each node, in seconds after the fault."""
+
+    detected: float | None = None
+    fencings: tuple[float, ...] = ()
+
+
+def reaction_to_fault(
+    journals: Mapping[str, Sequence[str]], ids: Mapping[int, str], began: float
+) -> FaultReaction:
+    """Find the times for a drill or a lesson. The arguments are those of find_recoveries()."""
+
+    def is_after_fault(line: str) -> bool:
+        return any(entry.at >= math.floor(began) for entry in logged_events([line]))
+
+    def after_fault(times: Iterable[float]) -> tuple[float, ...]:
+        return tuple(tenths(max(0.0, at - began)) for at in sorted(times))  # a VM's clock may be behind
+
+    since_fault = {node: list(filter(is_after_fault, lines)) for node, lines in journals.items()}
+    recoveries = find_recoveries(since_fault, ids, KnownResources(), FaultHistory())
+    detections = after_fault(recovery.detection.at for recovery in recoveries if recovery.detection)
+    fencings = (event.at for recovery in recoveries for event in recovery.events if event.kind == "fenced")
+    return FaultReaction(min(detections, default=None), after_fault(fencings))
 
 
 def _index(journals: Mapping[str, Sequence[str]]) -> RecordIndex:

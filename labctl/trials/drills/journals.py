@@ -4,14 +4,11 @@ from __future__ import annotations
 
 import contextlib
 import math
-from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from labctl.base.errors import LabError
 from labctl.base.threads import in_parallel
-from labctl.diagnose.incidents.recoveries import KnownResources, find_recoveries
-from labctl.diagnose.incidents.recovery_steps import tenths
-from labctl.nodes.fault_history import FaultHistory
+from labctl.diagnose.incidents.recoveries import reaction_to_fault
 from labctl.pacemaker.commands import JOURNAL
 from labctl.pacemaker.logs.events import FENCERS
 from labctl.trials.drills.fencing import parse_attempts
@@ -33,22 +30,8 @@ def with_journals(measured: Round, members: Members) -> Round:
         for attempt in parse_attempts(line for lines in journals.values() for line in lines)
     )
     ids = {member.id: member.name for member in members.roster.members}
-    return replace(with_times(measured, journals, ids), fence_attempts=attempts)
-
-
-def with_times(measured: Round, journals: Mapping[str, Sequence[str]], ids: Mapping[int, str]) -> Round:
-    """Add the first detection and fencing of the incidents in the journals, as the timeline shows them.
-
-    journals: each node's lines since the fault.  ids: the nodes' names by corosync's id.
-    """
-
-    def first(times: Sequence[float]) -> float | None:
-        return tenths(max(0.0, min(times) - measured.began)) if times else None  # a VM's clock may be behind
-
-    recoveries = find_recoveries(journals, ids, KnownResources(), FaultHistory())
-    detections = [recovery.detection.at for recovery in recoveries if recovery.detection]
-    fencings = [event.at for recovery in recoveries for event in recovery.events if event.kind == "fenced"]
-    return replace(measured, noticed=first(detections), fencing=first(fencings))
+    detected, fencings = reaction_to_fault(journals, ids, measured.began)
+    return replace(measured, noticed=detected, fencing=min(fencings, default=None), fence_attempts=attempts)
 
 
 def _read(members: Members, since: float) -> dict[str, list[str]]:

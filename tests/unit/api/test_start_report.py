@@ -21,6 +21,7 @@ from labctl.cli.output import console, start_output
 from labctl.cli.output.wrapping import cell_len
 from labctl.course import attempt, attempt_notes
 from labctl.course.shop import ShopRecords
+from labctl.diagnose.incidents.recoveries import FaultReaction
 from labctl.lab import lock, resolved
 from labctl.lab.snapshots import capture, restore, starts
 from labctl.lab.up.options import LabOptions, settled
@@ -164,7 +165,7 @@ def test_saved_work_is_announced_in_its_own_case(course, seen):
 def test_a_lesson_is_announced_without_the_result_of_the_previous_one(course, paths, seen):
     course.start("concepts/failover")
     records = ShopRecords(now=2, receipts=[[(1, 1.0, "node1")]], orders={1})
-    attempt_notes.update(paths, prediction=1, observation=observation_of(records, [], 1))
+    attempt_notes.update(paths, prediction=1, observation=observation_of(records, [], FaultReaction(), 1))
     course.start("concepts/majority")
     assert briefings(seen)[-1].exercise.experiment.result is None
 

@@ -11,6 +11,7 @@ from labctl.api.course.experiment import observation_of
 from labctl.course import attempt_notes, shop
 from labctl.course.checks.journal import ExerciseEvent
 from labctl.course.shop import ShopRecords
+from labctl.diagnose.incidents.recoveries import FaultReaction, reaction_to_fault
 from labctl.pacemaker.log_events import LogEvent
 from tests.fakes.course import read_exercise
 from tests.fakes.engine import FakeEngine
@@ -30,7 +31,10 @@ FIRST = (1, 100.0, "node1")
 )
 def test_the_outcome_follows_from_receipts_and_orders(receipts, orders, outcome, outage):
     records = ShopRecords(now=120, receipts=[[], receipts], orders=orders)
-    assert (records.outcome, observation_of(records, [], 100).measured.outage) == (outcome, outage)
+    assert (records.outcome, observation_of(records, [], FaultReaction(), 100).measured.outage) == (
+        outcome,
+        outage,
+    )
 
 
 @pytest.mark.parametrize(
@@ -55,16 +59,17 @@ def test_the_story_has_the_outage_as_its_last_time():
     receipts = [(1, 100.2, "node1"), (9, 113.6, "node3"), (10, 119.9, "node3")]
     records = ShopRecords(now=120, receipts=[[], receipts], orders={1, 9, 10})
     started = ExerciseEvent(LogEvent(114.9, "started", "shop", "node3.example.com"), "node3")
-    observation = observation_of(records, [started], 100)
+    observation = observation_of(records, [started], FaultReaction(), 100)
     assert [seconds for seconds, _ in observation.events] == [observation.measured.outage] == [13.6]
 
 
 def test_an_even_split_is_detected_by_the_loss_of_quorum():
     tie = COURSE.find("concepts/tie").experiment
     records = ShopRecords(now=120, receipts=[[FIRST]], orders={1})
-    assert tie.unmeasured(observation_of(records, [], 100).measured) == ["measured.detected"]
-    loss = ExerciseEvent(LogEvent(109, "quorum-lost", "node1"), "node1")
-    assert observation_of(records, [loss], 100).measured.detected == 9
+    assert tie.unmeasured(observation_of(records, [], FaultReaction(), 100).measured) == ["measured.detected"]
+    loss = "{}.0 node1 corosync[9]:   [QUORUM] This node is within the non-primary component"
+    reaction = reaction_to_fault({"node1": [loss.format(50), loss.format(109)]}, {1: "node1"}, 100)
+    assert observation_of(records, [], reaction, 100).measured.detected == 9
 
 
 def periods(customer):
@@ -75,7 +80,10 @@ def test_the_customers_view_has_each_answer_and_the_figures_of_the_explanation()
     near = [FIRST, (2, 100.5, "node1"), (3, 101.0, "node1")]
     far = [(7, 100.0, "node1"), (8, 109.5, "node3"), (9, 110.0, "node3")]
     records = ShopRecords(now=110.25, receipts=[near, far], orders={1, 2, 7, 8, 9})
-    view, measured = shop.view_of(records, 100.25), observation_of(records, [], 100.25).measured
+    view, measured = (
+        shop.view_of(records, 100.25),
+        observation_of(records, [], FaultReaction(), 100.25).measured,
+    )
     assert (view.outage, view.confirmed, view.lost) == (measured.outage, measured.confirmed, measured.lost)
     assert (view.fault, view.seconds, view.lost) == (0.25, 10.25, 1)
     assert [periods(customer) for customer in view.customers] == [

@@ -11,13 +11,11 @@ from itertools import pairwise
 import pytest
 
 from labctl.diagnose.incidents.live import live_files
+from labctl.diagnose.incidents.recoveries import reaction_to_fault
 from labctl.diagnose.incidents.review import review
 from labctl.nodes.fault_history import MeasuredOutage
 from labctl.pacemaker.logs.records import LogSource
 from labctl.pacemaker.status import parse_crm_mon
-from labctl.trials.drills import journals
-from labctl.trials.drills.plan import DrillStep
-from labctl.trials.drills.rounds import Round
 from tests.rig.cluster_logs import (
     BOOT,
     IDLE,
@@ -323,12 +321,9 @@ def test_why_and_the_timeline_agree_about_each_incident_of_a_real_lab():
 def test_a_drill_gives_the_timelines_detection_and_fencing(step):
     recorded = recorded_lab(step)
     began = [event.at for event in recorded.history.events if event.kind == "fault"][-1]
-    since_fault = {
-        f"{node}.example.com": [line for line in lines if float(line.partition(" ")[0]) >= began]
-        for node, lines in recorded.journals.items()
-    }
+    lines = {f"{node}.example.com": lines for node, lines in recorded.journals.items()}
     ids = {number: f"{node}.example.com" for number, node in enumerate(NODES, 1)}
-    measured = journals.with_times(Round(DrillStep(1, "failover"), began), since_fault, ids)
+    reaction = reaction_to_fault(lines, ids, began)
     [failover] = [failover for failover in recorded_failovers(step) if failover.start == began]
     ends = [(phase.kind, phase.end) for phase in failover.phases[:2]]
-    assert ends == [("detect", measured.noticed), ("fence", measured.fencing)]
+    assert ends == [("detect", reaction.detected), ("fence", reaction.fencings[0])]

@@ -250,7 +250,7 @@ def _require_no_drill(lab: LabHandle) -> None:
     except Busy as busy:
         raise Busy(
             busy.message,
-            fix=Text("wait for the drill to finish, or stop it with Ctrl-C"),
+            fix=Text("wait for the drill to finish, or cancel it"),
             code="fault.drill_running",
         ) from None
 

@@ -1,4 +1,4 @@
-"""The host's record of outages: when labctl caused them, and the durations that lessons and drills measured.
+"""The host's record of outages: when labctl caused them, and the durations that clients measured.
 
 The timeline and `why` read it, so that they give an outage the same start and length. The file has one JSON
 object per line. Nothing depends on its completeness, so a line that cannot be written or read is skipped.
@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import functools
 import json
+from collections.abc import Iterable
 from dataclasses import asdict, dataclass
 from typing import Final
 
@@ -33,7 +34,15 @@ class MeasuredOutage:
         return round(self.end - self.begin, 1)
 
     def overlaps(self, begin: float, end: float) -> bool:
-        return self.begin <= end and begin <= self.end
+        return self.begin < end and begin < self.end
+
+
+def without_repeats(outages: Iterable[MeasuredOutage]) -> list[MeasuredOutage]:
+    """Keep the last record of an outage that several clients saw. A drill records after the service view."""
+    kept: list[MeasuredOutage] = []
+    for outage in outages:
+        kept = [*(other for other in kept if not other.overlaps(outage.begin, outage.end)), outage]
+    return kept
 
 
 @dataclass(frozen=True)

@@ -4,18 +4,28 @@ from __future__ import annotations
 
 from typing import Annotated, Any, Literal
 
-from pydantic import Field, TypeAdapter, model_validator
+from pydantic import AfterValidator, Field, TypeAdapter, model_validator
 
 from labctl.api.common.result import Result
 from labctl.api.course.following import start_anywhere
 from labctl.api.course.session import Course
 from labctl.api.lab import Lab
 from labctl.api.power import PowerAction
+from labctl.base.errors import UsageError
+from labctl.base.text import Text
 from labctl.web.protocol import Incoming
 
-# A word must not begin with a dash: the command that is shown, or one that labctl runs, would see an option.
-Word = Annotated[str, Field(max_length=200, pattern=r"^([^-\x00-\x1f][^\x00-\x1f]*)?$")]
+
+def _no_option(word: str) -> str:
+    """The command that is shown, or one that labctl runs, would take it for an option."""
+    if word.startswith("-"):
+        message = Text("A name cannot begin with a dash: {name}", name=word)
+        raise UsageError(message, code="web.invalid_request")
+    return word
+
+
 Line = Annotated[str, Field(max_length=500, pattern=r"^[^\x00-\x1f]*$")]
+Word = Annotated[Line, Field(max_length=200), AfterValidator(_no_option)]
 ServiceUrl = Annotated[
     str, Field(max_length=200, pattern=r"^[a-z]+://[0-9.]+(:[0-9]{1,5})?(/[\w./~%?=&-]*)?$")
 ]

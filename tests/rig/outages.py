@@ -27,9 +27,9 @@ def assert_the_same_outage(lab, resource, seconds):
     explained = [incident for incident in overview(lab).incidents if not incident.intended][-1]
     assert (shown["outcome"], shown["outage"]) == ("failover", seconds)
     assert epoch(explained.time) == pytest.approx(shown["start"], abs=0.002)
-    [downtime] = [downtime for downtime in explained.downtime if downtime.resource == resource]
-    assert downtime.seconds == seconds
-    assert f"{seconds:g} s" in downtime.message
+    assert resource in [downtime.resource for downtime in explained.downtime]
+    assert explained.outage.measured
+    assert f"{seconds:g} s" in explained.summary
     assert explained.outage.seconds == seconds == pytest.approx(sum(explained.outage.steps.values()))
 
 

@@ -169,6 +169,14 @@ def split_brain() -> live.LiveState:
     return lab(cluster("ha_cluster_lab", members, *sides, down=down, duplicates=twice), mounts=DISKS)
 
 
+def tie() -> live.LiveState:
+    """No side has quorum. One has stopped vip, and the other still lists it on a node that it has lost."""
+    members = names(4)
+    first = side(members, [resource("vip", "node3")], lost=members[2:])
+    second = side(members, [resource("vip")], lost=members[:2])
+    return lab(cluster("ha_cluster_lab", members, first, second))
+
+
 def one_link_down() -> live.LiveState:
     members = names(4)
     down = [pair for peer in members[:3] for pair in (("node4", peer), (peer, "node4"))]

@@ -12,8 +12,11 @@ from labctl.api.watching.live_state import live_state
 from labctl.base.context import cancellation
 from labctl.base.deadline import Deadline
 from labctl.diagnose.incidents.failovers import describe, failovers
+from labctl.diagnose.incidents.outage_sentences import measured_clause
+from labctl.lab.snapshots.swap import last_swap
 from labctl.lab.watch.observer import Observer, WatchedLab
 from labctl.nodes.engine.base import State
+from labctl.nodes.fault_history import without_repeats
 
 TICK_SECONDS = 0.5  # for the lab's files on the host; nodes announce their changes
 MIN_PAUSE_SECONDS = 0.2  # a burst of the nodes' reports is evaluated once
@@ -30,12 +33,17 @@ def watch(lab: LabHandle, on_update: Callable[[results.Update], object]) -> None
     cancel = cancellation()
     last_observation: WatchedLab | None = None
     last_timeline: results.Timeline | None = None
-    last_flags: dict[str, bool] = {}
+    last_flags: dict[str, bool | float] = {}
+    removed_at = 0.0
     first_answers = _FirstAnswers()
     with contextlib.closing(Observer(lab.paths)) as observer, cancel.on_cancel(observer.changed.set):
         while True:
             observation = observer.observe()
+            if last_observation and last_observation.exists and not observation.exists:
+                removed_at = time.time()
+            _, restored_at = last_swap(lab.paths)
             flags = {
+                "replaced_at": max(restored_at, removed_at),
                 "connecting": first_answers.are_awaited(observation),
                 "concealed": lab.paths.concealed.exists(),  # an exercise hides the state from the student
             }
@@ -108,16 +116,22 @@ def _timeline(observation: WatchedLab) -> results.Timeline:
     # In a lab without a cluster, nothing takes over after a failure, so there are no failovers to show.
     if observation.known and not observation.known.lab.cluster.enabled:
         recognized = []
-    return results.Timeline(
-        events=[
-            results.TimelineEvent(
-                at=event.at,
-                kind=event.kind,
-                about=event.about,
-                node=event.node or None,
-                message=describe(event),
-            )
-            for event in observation.events[-MAX_EVENTS:]
-        ],
-        failovers=recognized[-MAX_FAILOVERS:],
-    )
+    shown = [
+        results.TimelineEvent(
+            at=event.at, kind=event.kind, about=event.about, node=event.node or None, message=describe(event)
+        )
+        for event in observation.events[-MAX_EVENTS:]
+    ]
+    # An outage need not belong to an incident: the cluster may never notice it.
+    shown += [
+        results.TimelineEvent(
+            at=outage.end,
+            kind="outage",
+            about=outage.resource,
+            node=None,
+            message=measured_clause(outage.seconds),
+        )
+        for outage in without_repeats(observation.history.outages[-MAX_EVENTS:])
+    ]
+    shown.sort(key=lambda event: event.at)
+    return results.Timeline(events=shown[-MAX_EVENTS:], failovers=recognized[-MAX_FAILOVERS:])

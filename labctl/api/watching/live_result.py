@@ -78,6 +78,7 @@ class LiveState(Result):
     problem: Message | None = Field(description="Why the lab cannot be observed.")
     connecting: bool = Field(default=False, description="Some nodes have had no time to answer yet.")
     concealed: bool = Field(default=False, description="An exercise asks the learner to find out the state.")
+    replaced_at: float = Field(default=0.0, description="Earlier results are about a discarded state.")
     intended_standby: list[str] = Field(default=[], description="The nodes that are meant to be in standby.")
     intended_maintenance: list[str] = Field(default=[], description="The same for maintenance.")
     snapshots: list[str]

@@ -193,7 +193,12 @@ def _of_cluster(
         yield _problem("twice", duplicates_warning(cluster.duplicates), resources=twice)
     if len(sides) > 1:
         cut_off = [name for other in sides[1:] for name in other.observers]
-        yield _problem("split", " / ".join(", ".join(other.observers) for other in sides), nodes=cut_off)
+        names = " / ".join(", ".join(other.observers) for other in sides)
+        split = _problem("split", names, nodes=cut_off)
+        if not any(other.quorate for other in sides):
+            message = Text("The cluster is split ({names}), and no side has quorum.", names=names)
+            split = split.model_copy(update={"message": message})
+        yield split
     if not side.quorate:
         yield _problem("inquorate")
     if not side.dc:
@@ -246,11 +251,19 @@ def _of_members(
 
 
 def _of_links(cluster: LiveCluster, side: Side) -> Iterator[RankedProblem]:
-    """Yield the links that are down between nodes that are online. Any other node has its own problem."""
+    """Yield the links that are down between nodes that are online. Any other node has its own problem.
+
+    Both ends notice a broken link. If only one reports it, the other one may have lost power.
+    """
     online = set(_members_in(side, IS_ONLINE))
-    broken = [link for link in cluster.links if any(map(online.issuperset, link.down))]
+    down = [
+        (link, node, peer) for link in cluster.links for node, peer in link.down if {node, peer} <= online
+    ]
+    reporters = {node for _, node, _ in down}
+    yield from _about("silent", nodes=[peer for _, _, peer in down if peer not in reporters])
+    broken = dict.fromkeys(link.network or str(link.number) for link, _, peer in down if peer in reporters)
     if broken:
-        yield _problem("link", ", ".join(link.network or str(link.number) for link in broken))
+        yield _problem("link", ", ".join(broken))
 
 
 def _of_resources(side: Side, sites: Sequence[LiveCluster]) -> Iterator[RankedProblem]:

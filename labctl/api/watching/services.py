@@ -124,6 +124,12 @@ class _Destination:
 
 def _destination(url: str, lab: LabSpec) -> _Destination:
     """Resolve an http:// URL that names a node or an address of the lab. Raises UsageError for any other."""
+    if url.lower().startswith("https:"):
+        raise UsageError(
+            Text("The service view does not support HTTPS."),
+            fix=Text("use http://, or open the service in your browser with `labctl forward`"),
+            code="service.no_https",
+        )
     # A malformed URL or port raises ValueError, and an unknown node UsageError. Both get the error below.
     with contextlib.suppress(ValueError, UsageError):
         parts = urlsplit(url)

@@ -78,8 +78,8 @@ class Outage:
     """A time without a running instance, or without a promoted one. end: None if the logs have none.
 
     is_exact: otherwise it may have ended earlier, on a node without a log.
-    is_timed: its start is the time of a lab's fault, or was measured.
-    measured: by a lesson or drill, at the service.
+    is_timed: its start is the time of a lab's fault.
+    node: where the role was lost.  is_in_place: it has come back on that node.
     doubt: a clause that says why it may have ended, although it has no end.
     """
 
@@ -90,7 +90,8 @@ class Outage:
     is_exact: bool = True
     end: float | None = None
     is_timed: bool = False
-    measured: MeasuredOutage | None = None
+    node: str = ""
+    is_in_place: bool = False
     doubt: str = ""
 
     @property
@@ -119,6 +120,7 @@ class IncidentDraft:
     plans: list[LoggedPlan] = field(default_factory=list)
     outages: list[Outage] = field(default_factory=list)
     fault_at: float | None = None  # when labctl caused it in a lab
+    measured: MeasuredOutage | None = None  # the longest outage that a client saw of its resources
     is_restore: bool = False  # of a lab's snapshot
 
     def of(self, kind: type[E]) -> list[EventRecord[E]]:

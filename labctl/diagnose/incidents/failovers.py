@@ -17,7 +17,6 @@ from labctl.base.deadline import scaled
 from labctl.base.result_model import Message, Result
 from labctl.base.text import Text
 from labctl.diagnose.checks.timeline import event_sentence
-from labctl.diagnose.incidents.incident_outage import IncidentOutage
 from labctl.diagnose.incidents.lab_history import FAULT_KINDS, UNDETECTED_SECONDS
 from labctl.diagnose.incidents.outages import Role
 from labctl.diagnose.incidents.phases import Phase, phases_of
@@ -53,11 +52,8 @@ class Failover(Result):
         default=None, description="Seconds after `start`. The phases from then on add up to the outage."
     )
     still_down: list[str] = Field(default=[], description="The resources for which the outage continues.")
-    measured: bool = Field(
-        description="Whether a lesson or drill measured the outage; else the logs give it."
-    )
-    shorter_measurement: Message | None = Field(
-        default=None, description="What it measured, if other resources were down for longer."
+    downtime: float | None = Field(
+        default=None, description="The logs' figure if a client has measured `outage`; else that is theirs."
     )
     is_move_back: bool = Field(default=False, description="It returns resources to the last failed node.")
 
@@ -225,7 +221,6 @@ def _undetected_failover(fault: LogEvent) -> Failover:
         outcome="other",
         twice=[],
         outage=None,
-        measured=False,
     )
 
 
@@ -255,7 +250,7 @@ def _failover(
         if host_cause and not outage:  # an outage has its own start, which `why` also knows
             start = host_cause.at
         cause = describe(host_cause or recovery.detection)
-        outcome = outcome_of(recovery.events, clones)
+        outcome = "restart" if recovery.is_in_place else outcome_of(recovery.events, clones)
     else:
         return None
     if outage and outage.still_down and is_idle and not _is_any_down(outage.still_down, views):
@@ -280,8 +275,7 @@ def _failover(
         outage=outage.seconds if outage else None,
         outage_start=tenths(outage.start - start) if outage else None,
         still_down=list(dict.fromkeys(still_down)),
-        measured=bool(outage and outage.measured and outage.measured.end == outage.end),
-        shorter_measurement=_shorter_measurement(outage) if outage else None,
+        downtime=outage.downtime if outage else None,
     )
 
 
@@ -301,18 +295,6 @@ def _is_active(role: Role, views: Sequence[ClusterView]) -> bool:
             if resource.id == name and has_role and is_working:
                 return True
     return False
-
-
-def _shorter_measurement(outage: IncidentOutage) -> str | None:
-    """Say what a lesson or drill has measured, if the outage has outlasted that of its service."""
-    measured = outage.measured
-    if measured is None or measured.end == outage.end:
-        return None
-    return Text(
-        "The lesson or drill measured {seconds} s for {resource}. Other resources were down for longer.",
-        seconds=measured.seconds,
-        resource=measured.resource,
-    )
 
 
 def _last_move(recovery: Recovery) -> LogEvent | None:

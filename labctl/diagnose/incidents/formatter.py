@@ -143,7 +143,7 @@ class IncidentFormatter:
 
     def _whole_outage(self, draft: IncidentDraft, zone: int | None) -> WholeOutage | None:
         """Give the incident's outage and its steps, as the timeline of a lab does."""
-        outage = incident_outage(draft.outages)
+        outage = incident_outage(draft)
         if outage is None:
             return None
         start, end = iso_time(outage.start, zone), outage.end
@@ -151,14 +151,17 @@ class IncidentFormatter:
             return WholeOutage(start=start)
         milestones = milestones_of(draft, self.index, self.devices)
         seconds, steps = tenths(end - outage.start), step_totals(steps_between(milestones, outage.start, end))
+        is_measured = outage.downtime is not None
         # An end that is only inferred, e.g. from a later status, leaves the last step unknown.
-        has_known_steps = outage.measured or any(milestone.at == end for milestone in milestones)
+        has_known_steps = is_measured or any(milestone.at == end for milestone in milestones)
+        is_worth_a_sentence = is_measured or (has_known_steps and len(steps) > 1)
         return WholeOutage(
             start=start,
             end=iso_time(end, zone),
             seconds=seconds,
             steps=steps if has_known_steps else {},
-            message=steps_sentence(seconds, steps) if has_known_steps and len(steps) > 1 else "",
+            measured=is_measured,
+            message=steps_sentence(seconds, steps, is_measured=is_measured) if is_worth_a_sentence else "",
         )
 
     def _doubts_about_downtime(self, draft: IncidentDraft) -> list[str]:

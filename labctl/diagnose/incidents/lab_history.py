@@ -1,4 +1,4 @@
-"""Gives a lab's incidents the start and the outage that its timeline, lessons and drills show."""
+"""Gives a lab's incidents the time of their fault, and the outage that a client saw."""
 
 from __future__ import annotations
 
@@ -6,16 +6,15 @@ import math
 from collections.abc import Sequence
 
 from labctl.diagnose.incidents.draft import FAULTS, IncidentDraft, Outage
-from labctl.nodes.fault_history import FaultHistory, MeasuredOutage
+from labctl.nodes.fault_history import FaultHistory, MeasuredOutage, without_repeats
 from labctl.pacemaker.logs.events import NodeStarted
 
 FAULT_KINDS = frozenset({"fault", "power-off", "frozen"})  # the host's events that can cause an incident
 UNDETECTED_SECONDS = 70.0  # longer than the usual monitor intervals
-REPORT_LAG_SECONDS = 2.0  # by which Pacemaker can report a start after the service has first answered
 
 
 def apply_history(drafts: Sequence[IncidentDraft], history: FaultHistory) -> None:
-    """Give each incident the time at which labctl injected its fault, and correct its outages.
+    """Give each incident the time at which labctl injected its fault, and the outage that a client saw.
 
     drafts: the incidents, oldest first.  history: the lab's injected faults and measured outages.
     """
@@ -27,7 +26,10 @@ def apply_history(drafts: Sequence[IncidentDraft], history: FaultHistory) -> Non
             earliest = max(previous_noticed_at, noticed_at - UNDETECTED_SECONDS)
             draft.fault_at = _fault_time(history, earliest, noticed_at)
             previous_noticed_at = noticed_at
-        _apply_lab_times(draft.outages, draft.fault_at, history.outages)
+        draft.measured = _longest_measurement(draft.outages, history)
+        # A fault may leave the services running at first, as a split does until the fencing.
+        if draft.fault_at and (draft.measured is None or draft.measured.begin <= draft.fault_at):
+            _begin_at_fault(draft.outages, draft.fault_at)
 
 
 def mark_restores(drafts: Sequence[IncidentDraft], nodes: Sequence[str]) -> None:
@@ -51,41 +53,23 @@ def _fault_time(history: FaultHistory, begin: float, end: float) -> float | None
     return max((fault.at for fault in faults), default=None)
 
 
-def _apply_lab_times(
-    outages: Sequence[Outage], fault_at: float | None, measurements: Sequence[MeasuredOutage]
-) -> None:
-    """Correct the outages of one incident by what a lesson or drill has measured, or by the fault's time.
-
-    The logs begin an outage when the cluster notices it, which is some seconds after the fault.
-    """
-    measured = None
-    for outage in outages:
-        outage.measured = _overlapping_measurement(outage, measurements)
-        measured = measured or outage.measured
-    # A fault may leave the services running at first, as a split does until the fencing.
-    has_hit_at_once = fault_at is not None and (measured is None or measured.begin <= fault_at)
-    for outage in outages:
-        if outage.measured:
-            outage.start, outage.end = outage.measured.begin, outage.measured.end
-            outage.is_timed = True
-            outage.is_exact = True  # it cannot have ended earlier than stated
-            continue
-        if fault_at is not None and has_hit_at_once and _is_first_outage(outage, outages):
-            outage.start = fault_at
-            outage.is_timed = True
-        if measured and outage.end and outage.start < measured.end:
-            # The service has answered, so a resource that it needs, such as its address, was already back.
-            is_reported_late = measured.end < outage.end <= measured.end + REPORT_LAG_SECONDS
-            outage.end = measured.end if is_reported_late else outage.end
+def _longest_measurement(downtimes: Sequence[Outage], history: FaultHistory) -> MeasuredOutage | None:
+    """Find the longest outage that a client saw of a resource while the logs show that resource as down."""
+    overlapping = [
+        measured
+        for measured in history.outages
+        for downtime in downtimes
+        if measured.resource == downtime.resource
+        and measured.overlaps(downtime.start, downtime.end or downtime.noticed_at)
+    ]
+    return max(without_repeats(overlapping), key=lambda measured: measured.seconds, default=None)
 
 
-def _overlapping_measurement(outage: Outage, measurements: Sequence[MeasuredOutage]) -> MeasuredOutage | None:
-    """Find the measured outage of the same resource that overlaps an outage from the logs, if any."""
-    end = outage.noticed_at if outage.end is None else outage.end
-    for measured in measurements:
-        if measured.resource == outage.resource and measured.overlaps(outage.start, end):
-            return measured
-    return None
+def _begin_at_fault(downtimes: Sequence[Outage], fault_at: float) -> None:
+    """The logs begin a downtime when the cluster notices it, which is some seconds after the fault."""
+    for downtime in downtimes:
+        if _is_first_outage(downtime, downtimes):
+            downtime.start, downtime.is_timed = fault_at, True
 
 
 def _is_first_outage(outage: Outage, outages: Sequence[Outage]) -> bool:

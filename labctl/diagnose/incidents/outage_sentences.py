@@ -64,14 +64,16 @@ def _downtime_text(outage: Outage, seconds: float) -> str:
     return duration_text(seconds if outage.is_exact else math.ceil(seconds / 60) * 60)
 
 
-def steps_sentence(seconds: float, steps: Mapping[RecoveryStepKind, float]) -> str:
-    """Give an incident's outage with the total duration of each kind of step."""
+def measured_clause(seconds: float) -> str:
+    return Text("a client saw an outage of {time}", time=_seconds_text(seconds))
+
+
+def steps_sentence(seconds: float, steps: Mapping[RecoveryStepKind, float], *, is_measured: bool) -> str:
+    """Give an incident's outage or downtime with the total duration of each kind of step."""
     clauses = [STEP_CLAUSES[kind].with_values(time=_seconds_text(total)) for kind, total in steps.items()]
-    return Text(
-        "{time} until the last resource was back: {steps}",
-        time=_seconds_text(seconds),
-        steps=Joined(", ", clauses),
-    )
+    outage = Text("a client saw an outage of {time}: {steps}")
+    sentence = outage if is_measured else Text("{time} until the last resource was back: {steps}")
+    return sentence.with_values(time=_seconds_text(seconds), steps=Joined(", ", clauses))
 
 
 def _seconds_text(seconds: float) -> str:

@@ -45,6 +45,7 @@ class OutageTracker:
             _close(intended_outage, at, is_exact=is_exact)
         if outage := self.open_outages.pop(role, None):
             _close(outage, at, is_exact=is_exact)
+            outage.is_in_place = node == outage.node
         return outage
 
     def seen_in_status(self, record: EventRecord[StatusRunning]) -> None:
@@ -93,7 +94,7 @@ class OutageTracker:
         if not is_promoted_role and self._may_run_elsewhere(resource):
             return
         has_logs_of_all_nodes = not self._index.without_log(at)
-        outage = Outage(resource, is_promoted_role, at, cause, is_exact=has_logs_of_all_nodes)
+        outage = Outage(resource, is_promoted_role, at, cause, is_exact=has_logs_of_all_nodes, node=node)
         self.open_outages[role] = outage
         cause.incident.outages.append(outage)
 

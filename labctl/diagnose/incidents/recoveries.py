@@ -55,6 +55,7 @@ class Recovery:
     events: oldest first.  detection: the one with which the cluster has noticed a fault, if any.
     milestones: the ends of its steps, oldest first.  outage: None if no resource was down.
     settled_at: when the cluster was idle again; None until then.
+    is_in_place: each resource that was down has come back on the node on which it ran.
     """
 
     start: float
@@ -65,6 +66,7 @@ class Recovery:
     outage: IncidentOutage | None
     settled_at: float | None
     is_intended: bool
+    is_in_place: bool
 
 
 def find_recoveries(
@@ -168,9 +170,10 @@ def _recovery(
         events=tuple(sorted(kept_events, key=TIME)),
         detection=detection,
         milestones=tuple(milestones_of(draft, index, resources.devices, unlinked_starts)),
-        outage=incident_outage(draft.outages),
+        outage=incident_outage(draft),
         settled_at=None if settled_at == math.inf else settled_at,
         is_intended=draft.is_intended,
+        is_in_place=bool(draft.outages) and all(downtime.is_in_place for downtime in draft.outages),
     )
 
 

@@ -50,7 +50,7 @@ class Downtime(Result):
 
 
 class WholeOutage(Result):
-    """The time from the first resource's going down until the last one was back."""
+    """The outage that a client saw, or else the time from the first resource's loss until all were back."""
 
     start: str
     end: str | None = Field(default=None, description="Null if the logs show a resource as still down.")
@@ -58,7 +58,8 @@ class WholeOutage(Result):
     steps: dict[RecoveryStepKind, float] = Field(
         default={}, description="The seconds of each kind of step, which add up; empty if they are unknown."
     )
-    message: Message = Field(default="", description="Empty unless it has several steps.")
+    measured: bool = Field(default=False, description="Whether a client saw it; else the logs give it.")
+    message: Message = Field(default="", description="Empty unless it is measured, or has several steps.")
 
 
 class Evidence(Result):

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator, Sequence
 
 from labctl.base.text import Joined, Text, listed
 from labctl.diagnose.incidents.draft import IncidentDraft, Outage
-from labctl.diagnose.incidents.outage_sentences import outage_clause
+from labctl.diagnose.incidents.outage_sentences import measured_clause, outage_clause
 from labctl.diagnose.incidents.prevention import is_loop, is_race
 from labctl.diagnose.incidents.reasons import StepReason
 from labctl.diagnose.incidents.result import OpenAction
@@ -69,6 +69,8 @@ def summary(
     parts = [cause, *_main_effects(draft), *_fencing_effects(draft, stated)]
     if further_reason := _further_proven_reason(draft, major_reasons):
         parts.append(record_clause(further_reason.record))
+    if draft.measured:
+        parts.append(measured_clause(draft.measured.seconds))
     parts += _main_outages(draft)
     if planned:
         actions = listed([action.message for action in planned], most=MAX_PLANNED)

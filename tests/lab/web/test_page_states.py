@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from urllib.parse import urlsplit
 
 import pytest
@@ -145,6 +146,27 @@ def test_a_split_brain_shows_the_resource_twice(server, tab):
     expect(tab.see(summary="twice")).to_contain_text("vip")
     tab.see(endangered="true")
     assert tab.page.locator(".frame.good, .disk.good, .belief.good").count() == 0
+
+
+def test_a_resource_that_no_side_runs_is_shown_as_stopped(server, tab):
+    show(tab, server, states.tie())
+    tab.see(resource="vip", state="stopped")
+
+
+def test_a_command_in_the_headline_is_code(server, tab):
+    problem = states.tie().diagnosis[0].model_copy(update={"message": "Run `pcs resource cleanup`."})
+    show(tab, server, states.tie().model_copy(update={"diagnosis": [problem]}))
+    expect(tab.see(summary=True).locator("code")).to_have_text("pcs resource cleanup")
+
+
+def test_a_split_leaves_out_a_node_that_is_off(server, tab):
+    kind = {"kind": "cut", "about": "", "options": ["nodes", "between"]}
+    tab.page.route("**/faults?*", lambda route: route.fulfill(json={"kinds": [kind]}))
+    show(tab, server, states.lab(others=states.names(3), off=["node3"]))
+    tab.go("faults")
+    tab.page.check("[name=nodes][value=node1]")
+    tab.page.check("[name=split]")
+    expect(tab.page.locator("form .command")).to_contain_text(re.compile(r"--between node1/node2(?!,)"))
 
 
 def test_a_broken_link_is_marked_at_its_nodes(server, tab):

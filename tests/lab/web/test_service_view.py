@@ -225,6 +225,7 @@ def test_what_cannot_be_displayed_is_explained(own_page, tab):
         f"{VIP}:81": {"answer": "refused"},
         f"{VIP}/archive": {"undisplayed": True},
         f"{VIP}/loop": {"problem": "service.redirects"},
+        f"https://{VIP}/": {"problem": "service.no_https"},
         "not an address": {"problem": "service.outside_lab"},
     }.items():
         visit(tab, address)
@@ -254,7 +255,7 @@ def test_only_http_addresses_of_the_lab_are_requested(any_page):
     for url in (
         address,
         address.replace("127.0.0.1", "localhost"),
-        f"https://{VIP}/",
+        f"ftp://{VIP}/",
         f"http://a@{VIP}/",
         HOME[:-1] + ":70000",
     ):

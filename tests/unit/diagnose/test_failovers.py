@@ -137,8 +137,40 @@ def test_an_orderly_shutdown_is_a_move():
 def test_a_measured_outage_takes_the_place_of_the_logged_one():
     assert outcomes(LOSS, outages=(MeasuredOutage("web", START + 10, START + 20),)) == [("failover", 12)]
     [found] = timeline(LOSS, outages=(MeasuredOutage("web", START + 100, START + 110.64),))
-    assert found.measured
+    assert found.downtime == 12
     assert found.outage == found.phases[-1].end == found.seconds == 10.6
+
+
+def test_of_two_clients_the_later_record_counts_and_of_two_gaps_the_longer_one():
+    view, drill = (MeasuredOutage("web", START + begin, START + 108) for begin in (99.7, 100))
+    second_gap = MeasuredOutage("web", START + 108, START + 111)
+    assert outcomes(LOSS, outages=(view, drill, second_gap)) == [("failover", 8)]
+    assert outcomes(LOSS, outages=(MeasuredOutage("mail", START + 100, START + 130),)) == [("failover", 12)]
+
+
+def test_a_client_notices_a_suspended_server_before_the_monitor_and_a_move_before_the_stop():
+    stop_and_start = [
+        done(101, "stop", "web", "node1"),
+        done(103, "start", "web", "node2"),
+        (104, "node1", IDLE),
+    ]
+    gap = (MeasuredOutage("web", START + 70, START + 103.5),)
+    [failed] = timeline([done(100, "monitor", "web", "node1", "not running"), *stop_and_start], outages=gap)
+    [moved] = timeline([(100, "node1", *plan("Move web ( node1 -> node2 )")), *stop_and_start], outages=gap)
+    assert (failed.outcome, failed.outage, failed.downtime) == ("failover", 33.5, 3)
+    assert (moved.outcome, moved.outage, moved.downtime) == ("move", 33.5, 2)
+
+
+@pytest.mark.parametrize(("node", "outcome"), [("node1", "restart"), ("node3", "failover")])
+def test_a_service_that_waits_for_its_own_node_has_not_failed_over(node, outcome):
+    loss = [(106, "node2", left("1")), (107, "node2", to_fence("node1"), *plan("Stop web ( node1 )"))]
+    fencing = [(109, "node2", fenced("node1", "node2")), (109.1, "node2", IDLE)]
+    back = [
+        (122, "node2", *plan(f"Start web ( {node} )")),
+        done(124, "start", "web", node),
+        (125, "node2", IDLE),
+    ]
+    assert outcomes([done(1, "start", "web", "node1"), FAULT, *loss, *fencing, *back]) == [(outcome, 24)]
 
 
 def test_the_outage_of_a_move_is_the_longest_time_in_which_a_resource_was_down():

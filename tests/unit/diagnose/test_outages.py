@@ -219,12 +219,11 @@ def test_a_start_ends_the_outage_although_a_later_loss_of_power_has_discarded_it
     assert overview_of(tmp_path, log_text(*entries)).incidents[0].outage.seconds == 399
 
 
-@pytest.mark.parametrize(("web_at", "outage"), [(111, 10.5), (140, 40)])
-def test_a_measured_service_does_not_end_the_outage_of_another_resource(web_at, outage):
+@pytest.mark.parametrize("web_at", [111, 140])
+def test_the_outage_is_the_clients_however_long_other_resources_are_down(web_at):
     entries = [*FAILED_START[:5], done(web_at, "start", "web", "node2"), (141, "node2", IDLE)]
     [failover] = timeline(entries, outages=(MeasuredOutage("ip", START + 100, START + 110.5),))
-    assert (failover.outage, failover.measured) == (outage, outage == 10.5)
-    assert failover.measured or "10.5" in failover.shorter_measurement
+    assert (failover.outage, failover.downtime) == (10.5, web_at - 100)
     assert_the_steps_add_up(failover)
 
 

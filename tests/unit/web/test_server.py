@@ -189,6 +189,7 @@ def test_only_its_own_lab_is_served(client):
         b'{"action": "drill", "name": "random", "minutes": Infinity}',
         b'{"action": "power", "node": "--all", "switch": "off"}',
         b'{"action": "snapshot.restore", "name": "a\\u0000"}',
+        b'{"action": "snapshot.create", "name": "-x"}',
     ],
     ids=lambda body: repr(body[:70]),
 )

@@ -27,7 +27,9 @@ const diskNames = () => state.live.storage?.disks.map((disk) => disk.name) ?? []
 export function faultAction(kind, form) {
   const takes = (option) => kind.options.includes(option);
   const nodes = nodeNames().filter((name) => form.nodes.includes(name));
-  const others = nodeNames().filter((name) => !nodes.includes(name));
+  const others = state.live.nodes
+    .filter(({ name, power }) => power === "on" && !nodes.includes(name))
+    .map(({ name }) => name);
   const split = takes("between") && form.split;
   const disk = form.disk || diskNames()[0];
   const missing = [takes("nodes") && !nodes.length, split && !others.length, takes("daemon") && !form.daemon];

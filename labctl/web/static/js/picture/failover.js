@@ -26,6 +26,7 @@ export function Failover({ failover }) {
   const charted = phases.filter(({ start }) => start >= origin);
   const isDown = failover.still_down.length > 0;
   const outage = isDown ? elapsed - origin : failover.outage;
+  const isMeasured = failover.downtime !== null; // only a client's figure is called an outage
   const isRecovery = failover.outcome !== "twice"; // with its steps, it would look like one
   return html`
     <figure
@@ -36,6 +37,7 @@ export function Failover({ failover }) {
       data-seconds=${failover.seconds}
       data-outcome=${failover.outcome}
       data-outage=${failover.outage}
+      data-measured=${isMeasured}
     >
       <figcaption class="small">
         <b class="total ${isDown ? "down" : failover.outcome}">${headingOf(failover, outage, elapsed)}</b>
@@ -49,13 +51,20 @@ export function Failover({ failover }) {
         `}
         ${before.length > 0 &&
         html`
-          <p class="muted" data-before>${t("Before the outage: {steps}", { steps: listed(before) })}</p>
+          <p class="muted" data-before>${t("Before that: {steps}", { steps: listed(before) })}</p>
         `}
       </figcaption>
       ${width > 0 &&
       isRecovery &&
       html`
-        <${Chart} phases=${charted} origin=${origin} outage=${outage} isOpen=${isDown} width=${width} />
+        <${Chart}
+          phases=${charted}
+          origin=${origin}
+          outage=${outage}
+          label=${isMeasured ? t("Outage") : t("Downtime")}
+          isOpen=${isDown}
+          width=${width}
+        />
       `}
       <p class="small muted">${remarkOf(failover)}</p>
     </figure>
@@ -75,9 +84,9 @@ function useElapsed({ start, done, seconds: finished }) {
 }
 
 /** The outcome and its one figure. Only a finished recovery can be called a failover. */
-function headingOf({ outcome, done, twice, still_down }, outage, elapsed) {
+function headingOf({ outcome, done, twice, still_down, downtime }, outage, elapsed) {
   if (outcome === "twice") return t("Started twice: {names}", { names: twice.join(", ") });
-  if (still_down.length > 0) return t("Outage continues: {time}", { time: seconds(outage) });
+  if (still_down.length > 0) return t("Downtime continues: {time}", { time: seconds(outage) });
   if (!done) return `${seconds(outage ?? elapsed)}…`;
   const name = {
     failover: t("Failover"),
@@ -87,17 +96,21 @@ function headingOf({ outcome, done, twice, still_down }, outage, elapsed) {
     unrecovered: t("Not recovered"),
     other: t("No resource moved"),
   }[outcome];
-  return outage === null ? name : t("{outcome}: {time} outage", { outcome: name, time: seconds(outage) });
+  if (outage === null) return name;
+  const values = { outcome: name, time: seconds(outage) };
+  return downtime === null ? t("{outcome}: {time} downtime", values) : t("{outcome}: {time} outage", values);
 }
 
 /** Where the figure comes from. */
-function remarkOf({ outcome, outage, measured, shorter_measurement }) {
+function remarkOf({ outcome, outage, downtime }) {
   if (outcome === "twice")
     return t("The first instance was still running. Nothing had made sure that it was off.");
   if (outcome === "unrecovered") return t("A resource was still down when it was disabled or deleted.");
   if (outage === null) return "";
-  if (measured) return t("The lesson or drill measured this outage at the service.");
-  return shorter_measurement ?? t("Until the last resource was back. No client measured this outage.");
+  if (downtime === null) return t("From Pacemaker's log, until the last resource was back.");
+  return t("A client measured this outage. The downtime in Pacemaker's log is {time}.", {
+    time: seconds(downtime),
+  });
 }
 
 /** One entry for each kind of step, in the order of its first occurrence. */
@@ -115,7 +128,7 @@ const listed = (phases) =>
     .join(", ");
 
 /** A row for each kind of step, and their sum. origin: the phases' time at which the axis begins. */
-function Chart({ phases, origin, outage, isOpen, width }) {
+function Chart({ phases, origin, outage, label, isOpen, width }) {
   const rows = byKind(phases);
   const scale = timeScale((phases.at(-1)?.until ?? origin) - origin, 60, width - 54);
   const bottom = (rows.length + (outage === null ? 0 : 1)) * ROW + 2;
@@ -152,7 +165,7 @@ function Chart({ phases, origin, outage, isOpen, width }) {
       ${outage !== null &&
       html`
         <g transform="translate(0 ${rows.length * ROW})" role="listitem" data-bar="outage">
-          <text class="label" y="15">${t("Outage")}</text>
+          <text class="label" y="15">${label}</text>
           <rect class="outage ${isOpen ? "open" : ""}" ...${bar(0, outage)} />
           <text class="value" x=${width} y="15">${seconds(outage)}</text>
         </g>

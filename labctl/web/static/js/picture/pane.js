@@ -120,7 +120,7 @@ function Summary({ live }) {
   return html`
     <p class="summary row ${tone}" data-summary=${code}>
       <${Icon} name=${ICONS[tone]} tone=${tone} />
-      <span class="grow" title=${text}>${text}</span>
+      <span class="grow" title=${text.replaceAll("`", "")}><${Prose} text=${text} inControl /></span>
       ${busy}
     </p>
   `;

@@ -31,7 +31,7 @@ export function sceneOf(live) {
     const text = live.has_cluster ? t("others") : t("Nodes");
     frames.push({ key: "", tone: "neutral", labels: [{ text }], cards });
   }
-  const stopped = live.clusters.flatMap((cluster) => stoppedOf(cluster, live.clusters.length > 1));
+  const stopped = live.clusters.flatMap((cluster) => stoppedOf(live, cluster));
   assignKeys([...frames.flatMap((frame) => frame.cards.flatMap((card) => card.chips)), ...stopped]);
   return {
     frames: frames.filter((frame) => frame.cards.length),
@@ -174,20 +174,26 @@ function chipOf(cluster, resource, node, unconfirmed) {
   };
 }
 
-function stoppedOf(cluster, several) {
+/** A side still lists the resources of the nodes that it has lost, so each node's own side counts. */
+function stoppedOf(live, cluster) {
   const resources = cluster.sides[0]?.resources ?? [];
+  const sideOfNode = (name) =>
+    sideOf(cluster, live.nodes.find((node) => node.name === name) ?? { name }) ?? cluster.sides[0];
   const running = new Set(
     cluster.sides
-      .flatMap((side) => side.resources)
-      .filter((resource) => resource.nodes.length)
-      .map((resource) => resource.id),
+      .flatMap((side) =>
+        side.resources.filter(({ nodes }) => nodes.some((name) => sideOfNode(name) === side)),
+      )
+      .map(({ id }) => id),
   );
   const stopped = new Map(
-    resources.filter((resource) => !running.has(resource.id)).map((resource) => [resource.id, resource]),
+    resources
+      .filter(({ id }) => !running.has(id))
+      .map((resource) => [resource.id, { ...resource, nodes: [] }]),
   );
   return [...stopped.values()].map((resource) => ({
     ...chipOf(cluster, resource, null, false),
-    ...(several && { label: `${cluster.name}: ${resource.id}` }),
+    ...(live.clusters.length > 1 && { label: `${cluster.name}: ${resource.id}` }),
   }));
 }
 

@@ -28,6 +28,7 @@ const EVENT_ICONS = {
   frozen: ["pause", "bad"],
   thawed: ["play", "good"],
   twice: ["alert", "bad"],
+  outage: ["user", "warn"],
   fault: ["bolt", "warn"],
   healed: ["wrench", "good"],
   restored: ["camera", "info"],

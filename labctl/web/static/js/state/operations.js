@@ -50,8 +50,13 @@ export function forgetOperations() {
   update({ operations: new Map() });
 }
 
+/** The verdict of an audit or a drill does not hold for a lab that was restored or removed since. */
+const isOutdated = ({ action, ended }) =>
+  ["audit", "drill"].includes(action) && ended && ended < state.live?.replaced_at;
+
 function matching(actions) {
   return [...state.operations.values()]
+    .filter((operation) => !isOutdated(operation))
     .filter((operation) => !actions.length || actions.includes(operation.action))
     .sort((a, b) => a.started - b.started);
 }

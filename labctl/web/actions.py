@@ -214,7 +214,8 @@ class DrillRequest(PageAction):
 
     def run(self, lab: Lab, _: Course) -> Result:
         # The server's working directory is not the user's.
-        return lab.drill(self.name, evidence=lab.paths.logs / "evidence", **self._given())
+        result = lab.drill(self.name, evidence=lab.paths.logs / "evidence", **self._given())
+        return result.model_copy(update={"history": ()})  # every tab would receive every request
 
     def _given(self) -> dict[str, Any]:
         given = self.model_dump(exclude={"action", "name", "url"}) | {"probe": self.url}

@@ -16,6 +16,8 @@ from labctl.api.course import offline
 from labctl.api.course.following import lab_change
 from labctl.api.course.session import Course
 from labctl.api.lab import Lab
+from labctl.api.trials import drill_files, drill_report
+from labctl.api.trials.drill_result import DrillResult
 from labctl.base.errors import UsageError
 from labctl.base.text import Text
 from labctl.web import guide, protocol
@@ -34,6 +36,7 @@ class Query(protocol.Incoming):
     node: Word = ""
     unit: Word = ""
     lines: Annotated[int, Field(ge=1, le=5000)] = 100
+    width: Annotated[int, Field(ge=240, le=2000)] = 760
 
 
 QUERIES: Mapping[str, Callable[[Lab, Course, Query], Result | None]] = {
@@ -124,6 +127,20 @@ async def read_or_cancel_operation(request: Request) -> Response:
     return _respond(request, operations.cancel(name) if request.method == "DELETE" else operations.get(name))
 
 
+async def read_drill(request: Request) -> Response:
+    """Answer with the report and the plot of a finished drill."""
+    session, query = (
+        await site_of(request).session(request),
+        protocol.parsed(Query, dict(request.query_params)),
+    )
+    result = session.operations.get(request.path_params["id"]).result
+    if not isinstance(result, DrillResult):
+        raise UsageError(Text("There is no such operation."), code="operation.not_found")
+    context = session.lab.with_context(language=site_of(request).language(request)).context
+    plot = await call(drill_files.plot, result, context, query.width)
+    return _respond(request, {"report": await call(drill_report.report, result), "plot": plot})
+
+
 async def end_terminal(request: Request) -> Response:
     await (await site_of(request).session(request)).terminals.end(request.path_params["id"])
     return _respond(request, {})
@@ -136,5 +153,6 @@ ROUTES = [
     Route("/labs/{lab}/preview", preview, methods=["POST"]),
     Route("/labs/{lab}/operations", start_operation, methods=["POST"]),
     Route("/labs/{lab}/operations/{id}", read_or_cancel_operation, methods=["GET", "DELETE"]),
+    Route("/labs/{lab}/operations/{id}/drill", read_drill),
     Route("/labs/{lab}/terminals/{id}", end_terminal, methods=["DELETE"]),
 ]

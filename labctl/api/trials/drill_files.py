@@ -10,7 +10,8 @@ from labctl.api import evidence
 from labctl.api.common.handle import LabHandle
 from labctl.api.passwords import current_cibs, lab_mask, masked_result
 from labctl.api.trials.drill_options import DrillOptions
-from labctl.api.trials.drill_plot import DrillPlot
+from labctl.api.trials.drill_plot import WIDTH, DrillPlot
+from labctl.api.trials.drill_report import report
 from labctl.api.trials.drill_result import DrillResult
 from labctl.base import html_page, output_file
 from labctl.base.context import Context
@@ -49,7 +50,15 @@ def write(lab: LabHandle, result: DrillResult, checks: Sequence[CheckResult], op
 
 def page(result: DrillResult, context: Context) -> str:
     """Render the result as one HTML document that loads nothing, in the language of the context."""
-    return html_page.render("api/trials/drill_page.html.j2", context, result=result, plot=DrillPlot(result))
+    values = {"result": result, "report": report(result), "plot": result.faults and DrillPlot(result)}
+    return html_page.render("api/trials/drill_page.html.j2", context, **values)
+
+
+def plot(result: DrillResult, context: Context, width: int = WIDTH) -> str:
+    """Render the plot as an SVG document that is `width` pixels wide; "" if there was no fault."""
+    if not result.faults:
+        return ""
+    return html_page.render("api/trials/drill_plot.svg.j2", context, plot=DrillPlot(result, width))
 
 
 def write_junit_report(

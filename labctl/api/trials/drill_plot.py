@@ -1,106 +1,152 @@
-"""The geometry of a drill's plot: its requests over time as stacked bars, below the events of each fault."""
+"""The geometry of a drill's plot: a lane for each kind of event, above the requests as stacked bars.
+
+Everything shares one time axis, whose zero is the first fault. Positions are pixels.
+"""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from labctl.api.trials.drill_result import DrillFault, DrillResult
-from labctl.base.text import Text
+from labctl.api.trials import drill_report
+from labctl.api.trials.drill_result import DrillResult
+from labctl.base.text import Joined, Text
 
-WIDTH, LEFT, RIGHT = 760, 44, 26
-ROW, BARS, AXIS = 19, 130, 40  # heights: of each kind of event, of the bars, and of the time axis
-MAX_LABELLED_FAULTS = 2
-LABEL_WIDTH = 170
-RESULTS = {"acknowledged": Text("acknowledged"), "lost": Text("lost"), "unknown": Text("unknown")}
-EVENTS = {
-    "began": Text("fault"),
-    "noticed": Text("detected"),
-    "fencing": Text("fenced"),
-    "takeover": Text("taken over"),
-    "healed": Text("healed"),
+WIDTH, LEFT, RIGHT = 760, 78, 18
+LANE, BARS, AXIS = 20, 120, 40  # heights
+LETTER, SPACE, TICK, LEGEND_ENTRY = 6.6, 7, 55, 175  # widths; a letter's is an estimate
+MIN_BAR = 3  # even one lost write among thousands must be visible
+# By their fields in RequestCounts, from the bottom of a bar to its top.
+RESULTS = {
+    "acknowledged": Text("acknowledged"),
+    "lost": Text("lost"),
+    "refused": Text("refused or failed"),
+    "timeout": Text("timed out"),
+    "pending": Text("no answer"),
 }
 
 
-class PlotBox(NamedTuple):
-    """kind: a key of RESULTS, or "fault" for the time that a fault lasted."""
-
-    kind: str
-    x: float
-    y: float
-    width: float
-    height: float
-
-
 class PlotMark(NamedTuple):
-    """kind: a key of EVENTS.  detail: its time after the fault, or the fault itself."""
+    """A period, or an event if it has no width. names: its full name, and then shorter ones."""
 
-    kind: str
     x: float
-    y: float
+    width: float
+    names: Sequence[str]
+
+
+class PlotLane(NamedTuple):
+    kind: str
     name: str
-    detail: str
-    is_near_end: bool
+    marks: list[PlotMark]
 
 
 class DrillPlot:
-    """Positions are in the units of the SVG's view box."""
+    """The plot of a drill with at least one fault."""
 
-    width, left, right = WIDTH, LEFT, WIDTH - RIGHT
-    results = RESULTS
+    left, lane_height = LEFT, LANE
 
-    def __init__(self, result: DrillResult) -> None:
-        self._faults, self._counts = result.faults, result.requests
-        self.has_labels = len(result.faults) <= MAX_LABELLED_FAULTS
-        self.events = {
-            kind: name
-            for kind, name in EVENTS.items()
-            if any(_delay(fault, kind) is not None for fault in self._faults)
+    def __init__(self, result: DrillResult, width: int = WIDTH) -> None:
+        self.width, self.right, self._result = width, width - RIGHT, result
+        self._zero = result.faults[0].began
+        self._interval = result.requests.interval if result.requests else 1
+        self._counts: dict[str, Sequence[int]] = {
+            kind: counts for kind in RESULTS if any(counts := getattr(result.requests, kind, ()))
         }
-        self.top = ROW * (len(self.events) + 1)
-        self.bottom = self.top + (BARS if self._counts else 0)
-        self.height = self.bottom + AXIS
-        self._interval = self._counts.interval if self._counts else 1
-        self._stacks = (
-            list(zip(*(getattr(self._counts, kind) for kind in RESULTS), strict=True)) if self._counts else []
-        )
-        ends = [fault.began + max(fault.whole or 0, fault.healed or 0, fault.gap) for fault in self._faults]
+        self._stacks = list(zip(*self._counts.values(), strict=True))
+        ends = [outage.began + outage.seconds for outage in result.outages]
+        for fault in result.faults:
+            ends += [fault.began + (getattr(fault, key) or 0) for key in (*drill_report.EVENTS, "healed")]
         self._seconds = max(1, len(self._stacks) * self._interval, *ends)
-        self.max_rate = max(1, math.ceil(max(map(sum, self._stacks), default=0) / self._interval))
+        most = max(map(sum, self._stacks), default=0) / self._interval
+        self._rate_step = _round_step(most / 4)
+        self._max_rate = self._rate_step * max(1, math.ceil(most / self._rate_step))
+
+        self.lanes = [lane for lane in self._lanes() if lane.marks]
+        self.top = LANE * len(self.lanes) + (12 if self._stacks else 0)
+        self.bottom = self.top + (BARS if self._stacks else 4)
+        self._legend_columns = max(1, width // LEGEND_ENTRY)
+        self.height = self.bottom + AXIS + LANE * math.ceil(len(self._counts) / self._legend_columns)
+        is_single = len(result.faults) == 1
+        self.axis = Text("seconds after the fault") if is_single else Text("seconds after the first fault")
 
     def _x(self, seconds: float) -> float:
-        return round(self.left + (self.right - self.left) * seconds / self._seconds, 1)
+        """seconds: after the drill's start."""
+        return round(LEFT + (self.right - LEFT) * seconds / self._seconds, 1)
 
-    def ticks(self) -> dict[int, float]:
-        """Return at most eleven round numbers of seconds, with their positions."""
-        steps = (digit * 10**power for power in range(7) for digit in (1, 2, 5))
-        step = next(step for step in steps if self._seconds / step <= 10)
-        return {seconds: self._x(seconds) for seconds in range(0, math.floor(self._seconds) + 1, step)}
+    def _mark(self, began: float, seconds: float, *names: str) -> PlotMark:
+        width = max(2, round(self._x(began + seconds) - self._x(began), 1)) if seconds else 0
+        return PlotMark(self._x(began), width, names)
 
-    def boxes(self) -> Iterator[PlotBox]:
-        for fault in self._faults:
-            start = self._x(fault.began)
-            end = self._x(fault.began + (fault.healed or 0))
-            yield PlotBox("fault", start, 0, round(end - start, 1), self.bottom)
-        width = round(0.85 * (self._x(self._interval) - self.left), 1)
+    def _lanes(self) -> Iterator[PlotLane]:
+        faults, outages = self._result.faults, self._result.outages
+        marks = []
+        for fault in faults:
+            name = f"{fault.number}. {fault.test}"
+            names = (f"{name} {fault.where}", name, str(fault.number))
+            marks.append(self._mark(fault.began, fault.healed or 0, *names))
+        yield PlotLane("fault", Text("fault"), marks)
+        for key, event in drill_report.event_names(faults).items():
+            marks = [
+                self._mark(fault.began + delay, 0, Joined("", ["+", drill_report.event_text(fault, key)]))
+                for fault in faults
+                if (delay := drill_report.delay(fault, key)) is not None
+            ]
+            yield PlotLane(key, event, marks)
+        marks = []
+        for number, outage in enumerate(outages, start=1):
+            duration = drill_report.seconds(outage.seconds, at_least=outage.still_down)
+            name = Joined(": ", [f"#{number}", duration])
+            marks.append(self._mark(outage.began, outage.seconds, name, f"#{number}"))
+        yield PlotLane("outage", drill_report.gap_name(self._result), marks)
+
+    def labels(self, lane: PlotLane) -> Iterator[tuple[float, str, str]]:
+        """Yield the position, the anchor and the longest name that fits, for each mark that has room."""
+        limits = [*(mark.x for mark in lane.marks[1:]), self.width]
+        for mark, limit in zip(lane.marks, limits, strict=True):
+            end = mark.x + mark.width
+            # Inside, after or before it. A label between two marks always belongs to the left one.
+            places = [(mark.x + 4, "start", mark.width - 6), (end + SPACE, "start", limit - end - 2 * SPACE)]
+            if mark is lane.marks[0]:
+                places.append((mark.x - SPACE, "end", mark.x - SPACE - LEFT))
+            fitting = (
+                (round(x, 1), anchor, name)
+                for name in mark.names
+                for x, anchor, room in places
+                if len(name) * LETTER <= room
+            )
+            if label := next(fitting, None):
+                yield label
+
+    def time_ticks(self) -> dict[int, float]:
+        step = _round_step(self._seconds * TICK / (self.right - LEFT))
+        first, last = -int(self._zero // step), int((self._seconds - self._zero) // step)
+        return {tick * step: self._x(self._zero + tick * step) for tick in range(first, last + 1)}
+
+    def rate_ticks(self) -> dict[int, float]:
+        rates = range(0, self._max_rate + 1, self._rate_step) if self._stacks else ()
+        return {rate: round(self.bottom - BARS * rate / self._max_rate, 1) for rate in rates}
+
+    def bars(self) -> Iterator[tuple[str, float, float, float, float]]:
+        """Yield the result, x, y, width and height of each part of a bar."""
+        pitch = (self.right - LEFT) * self._interval / self._seconds
+        width = round(pitch - 1 if pitch > 4 else pitch + 0.2, 1)  # thin bars must leave no false gaps
         for index, stack in enumerate(self._stacks):
             y: float = self.bottom
-            for kind, count in zip(RESULTS, stack, strict=True):
-                if count:  # even one lost write among thousands must be visible
-                    height = round(max(3, BARS * count / self._interval / self.max_rate), 1)
+            for kind, count in zip(self._counts, stack, strict=True):
+                if count:
+                    height = round(max(MIN_BAR, BARS * count / self._interval / self._max_rate), 1)
                     y = round(y - height, 1)
-                    yield PlotBox(kind, self._x(index * self._interval), y, width, height)
+                    yield kind, self._x(index * self._interval), y, width, height
 
-    def marks(self) -> Iterator[PlotMark]:
-        for fault in self._faults:
-            for row, (kind, name) in enumerate(self.events.items()):
-                if (delay := _delay(fault, kind)) is not None:
-                    x = self._x(fault.began + delay)
-                    detail = f"({fault.test} {fault.where})" if kind == "began" else f"+{delay:.1f} s"
-                    yield PlotMark(kind, x, ROW * (row + 0.5), name, detail, x > WIDTH - LABEL_WIDTH)
+    def legend(self) -> Iterator[tuple[str, str, int, float, float]]:
+        """Yield each result that occurred with its name, its number of requests, and its position."""
+        for index, (kind, counts) in enumerate(self._counts.items()):
+            row, column = divmod(index, self._legend_columns)
+            yield kind, RESULTS[kind], sum(counts), 4 + column * LEGEND_ENTRY, self.bottom + AXIS + row * LANE
 
 
-def _delay(fault: DrillFault, kind: str) -> float | None:
-    """Return the seconds from a fault to one of its events."""
-    return 0.0 if kind == "began" else getattr(fault, kind)
+def _round_step(at_least: float) -> int:
+    """Return the first of 1, 2, 5, 10, 20 and so on that is large enough."""
+    steps: Iterator[int] = (digit * 10**power for power in range(9) for digit in (1, 2, 5))
+    return next(step for step in steps if step >= at_least)

@@ -10,6 +10,7 @@ from typing import Self, TypeVar
 from pydantic import Field
 
 from labctl.api.common.result import CheckReport, Message, Result, internal
+from labctl.api.trials.drill_outages import DrillOutage, find_outages
 from labctl.api.trials.request_counts import RequestCounts, count_requests
 from labctl.base.events import Event
 from labctl.client.history import ClientRequest, WriteCheck
@@ -183,6 +184,7 @@ class DrillResult(CheckReport):
     evidence: str | None = Field(default=None, description="After a failure: the directory with its logs.")
     history: tuple[ClientRequest, ...] = internal(())
     faults: list[DrillFault]
+    outages: list[DrillOutage] = Field(default_factory=list)
     warnings: list[TwinWarning] = Field(
         default_factory=list, description="In a twin: the warnings of `import` that affect a figure."
     )
@@ -223,6 +225,7 @@ class DrillResult(CheckReport):
             if outcome.has_client
             else None,
             faults=faults,
+            outages=find_outages(outcome),
             warnings=[warning for warning in warnings if warning.code in relevant_codes],
         )
         return result.model_copy(update={"history": outcome.history})  # validation would copy each request

@@ -4,8 +4,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from itertools import compress
+from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
@@ -13,7 +12,7 @@ import typer
 
 from labctl.base.errors import FAILED, INTERRUPTED, OK
 from labctl.base.paths import DEFAULT_LAB, lab_flag
-from labctl.base.text import Joined, Text
+from labctl.base.text import Text
 from labctl.cli.output import console
 from labctl.cli.parsing.help import add, add_group
 from labctl.cli.parsing.options import (
@@ -28,7 +27,7 @@ from labctl.cli.parsing.options import (
 )
 
 if TYPE_CHECKING:
-    from labctl.api.trials.drill_result import DrillFault
+    from labctl.api.trials.drill_result import DrillResult
     from labctl.api.trials.drills import DrillName
 
 ResourceOption = Annotated[
@@ -103,18 +102,6 @@ FIRST = typer.Option(
     help="Start at this fault number, to resume a drill with the same seed.",
 )
 TIME_LIMIT = "Inject no new fault after this many minutes."
-PROMOTED, TAKEN_OVER = Text("promoted"), Text("taken over")
-COLUMNS = (
-    "",
-    Text("fault"),
-    Text("affected"),
-    Text("detected"),
-    Text("fenced"),
-    PROMOTED,
-    TAKEN_OVER,
-    Text("outage"),
-    Text("healthy"),
-)
 
 
 def register(app: typer.Typer) -> None:
@@ -238,47 +225,27 @@ def _run(name: DrillName, parameters: Mapping[str, Any]) -> int:
     if as_json:
         console.document(result.document())
     else:
-        codes = list(dict.fromkeys(warning.code for warning in result.warnings))
-        console.table(*table(result.faults, codes))
-        for warning in result.warnings:
-            console.line(Joined(" ", [f"[{codes.index(warning.code) + 1}]", warning.message]))
-        console.report(result)
-        if result.evidence:
-            console.line(Text("The evidence is in {directory}.", directory=result.evidence))
+        show(result)
     if result.interrupted:
         return INTERRUPTED
     return OK if result.ok else FAILED
 
 
-def table(faults: Sequence[DrillFault], codes: Sequence[str] = ()) -> tuple[list[str], list[list[str]]]:
-    """The headings and rows. The takeovers are shown in place of the promotions if there were none.
+def show(result: DrillResult) -> None:
+    """Print the causes of a failure, the measurements, and then the other checks."""
+    from labctl.api.trials.drill_report import report
 
-    codes: of a twin's warnings, in the order of their footnotes.
-    """
-    has_promotions = any(fault.promoted is not None for fault in faults)
-    shown = [column is not (TAKEN_OVER if has_promotions else PROMOTED) for column in COLUMNS]
-    return list(compress(COLUMNS, shown)), [list(compress(_row(fault, codes), shown)) for fault in faults]
-
-
-def _row(fault: DrillFault, codes: Sequence[str]) -> list[str]:
-    fenced = f"{_seconds(fault.fencing)} {','.join(fault.fenced)}".strip()
-    node = next((promotion.node for promotion in fault.promotions if promotion.seconds == fault.promoted), "")
-    promoted = f"{_seconds(fault.promoted)} {node}".strip()
-    takeover = f"{_seconds(fault.takeover)} {','.join(fault.served_by or ())}" if fault.takeover else ""
-    outage = f"> {_seconds(fault.gap)}" if fault.still_down else _seconds(fault.gap)
-    cells = {
-        "noticed": _seconds(fault.noticed),
-        "fencing": fenced,
-        "promoted": promoted,
-        "takeover": takeover,
-        "gap": Text("ran twice") if fault.twice or fault.overpromoted else outage,
-        "whole": _seconds(fault.whole),
-    }
-    for figure, affecting in fault.warnings.items():
-        footnotes = ",".join(str(codes.index(code) + 1) for code in affecting)
-        cells[figure] = Joined(" ", [cells[figure], f"[{footnotes}]"])
-    return [str(fault.number), fault.test, fault.where, *cells.values()]
-
-
-def _seconds(seconds: float | None) -> str:
-    return "" if seconds is None else f"{seconds:.1f} s"
+    shown = report(result)
+    if shown.causes:
+        console.alarm(shown.headline)
+        console.checks(shown.causes)
+    for table in (shown.faults, shown.outages):
+        if table.rows:
+            console.table(table.headings, table.rows)
+    for footnote in shown.footnotes:
+        console.line(footnote)
+    console.report(result.model_copy(update={"checks": shown.other_checks}))
+    if shown.verdict == "good":
+        console.heading(shown.headline)
+    if result.evidence:
+        console.line(Text("The evidence is in {directory}.", directory=result.evidence))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from labctl.client.history import Gap
@@ -30,6 +30,7 @@ class Round:
     gap: the duration of the longest outage.
     recovered: the end of that outage.
     still_down: that outage had not ended with the round.
+    service_periods: when each node ran the service; only known with Pacemaker.
     healthy_after: all nodes and resources were back.
     missing, stopped: the nodes, and the keys of the resources, that did not come back.
     causes: why they did not, as clauses.
@@ -57,6 +58,7 @@ class Round:
     gap: float = 0.0
     recovered: float | None = None
     still_down: bool = False
+    service_periods: tuple[ActivePeriod, ...] = ()
     healthy_after: float | None = None
     missing: tuple[str, ...] = ()
     switched_on: tuple[str, ...] = ()
@@ -113,6 +115,7 @@ def figures(
         fenced=tuple(sorted({target for target, _ in fencings})),
         promoted=_promoted(promotions, watchlist, service),
         promotions=tuple(promotions),
+        service_periods=tuple(instances.periods(traces, service)[0]),
         overlaps=tuple(instances.duplicates(traces, watchlist, clock_skew=clock_skew)),
         excesses=tuple(instances.excesses(traces, watchlist, clock_skew=clock_skew)),
     )
@@ -141,11 +144,14 @@ def stopped(traces: Sequence[NodeTrace], running: Sequence[str]) -> tuple[str, .
 
 def outage_of(traces: Sequence[NodeTrace], resource: str, begin: float, end: float) -> Gap:
     """Return the longest time in which no node ran the resource. Used if there is no client."""
-    found, _ = instances.periods(traces, resource)
-    periods = sorted(found, key=lambda period: period.begin)
-    longest, last = Gap(begin, begin), begin
-    for period in [*periods, ActivePeriod(resource, "", end, end)]:
-        if period.begin - last > longest.seconds:
-            longest = Gap(last, period.begin)
-        last = max(last, period.end)
-    return longest
+    periods, _ = instances.periods(traces, resource)
+    return max(absences(periods, begin, end), key=lambda gap: gap.seconds, default=Gap(begin, begin))
+
+
+def absences(periods: Iterable[ActivePeriod], begin: float, end: float) -> Iterator[Gap]:
+    """Yield each time between begin and end that none of the periods covers."""
+    last = begin
+    for start, stop in [*sorted((period.begin, period.end) for period in periods), (end, end)]:
+        if start > last:
+            yield Gap(last, start)
+        last = max(last, stop)

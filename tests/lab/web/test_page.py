@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+from urllib.parse import unquote
 
 import pytest
 from playwright.sync_api import expect
@@ -340,13 +341,9 @@ def test_a_drill_ends_with_its_chart(server, tab):
     tab.go("drill")
     tab.finished("drill")
     tab.see(verdict="good")
-    row = tab.find(tab.see(chart="drill"), gap=True)
     [fault] = server.get(f"operations/{operation}")["result"]["faults"]
-    shown = re.search(r"\d+\.\d", row.locator(".value").text_content())
-    assert float(shown[0]) == pytest.approx(fault["gap"], abs=0.051)
-    assert row.locator(".mark").count() == 3
-    assert tab.find(tab.see(chart="requests"), result="acknowledged").count() > 3
-    assert row.locator(".outage").bounding_box()["width"] > 10
+    expect(tab.find(gap=True).filter(has_text=f"{fault['gap']:.1f} s").first).to_be_visible()
+    assert unquote(tab.see(chart="drill").get_attribute("src")).count('<rect class="acknowledged"') > 3
     tab.assert_accessible()
 
 

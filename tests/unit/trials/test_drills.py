@@ -10,8 +10,8 @@ from types import SimpleNamespace
 import pytest
 from junitparser import JUnitXml
 
-from labctl.api.trials.drill_result import DrillFault, DrillResult
-from labctl.cli.lab_commands.drill import table
+from labctl.api.trials.drill_report import report
+from labctl.api.trials.drill_result import DrillResult
 from labctl.client.history import ClientRequest, Gap, WriteCheck
 from labctl.diagnose.checks.report import write_junit
 from labctl.labfile.twin.report import TwinWarning
@@ -223,8 +223,7 @@ def test_a_twins_warning_stands_beside_the_figures_that_it_affects() -> None:
     outcome = DrillOutcome("x", rounds=(replace(unfenced, fencing=2.0), unfenced))
     result = DrillResult.of_outcome(outcome, drill="failover", seed=None, warnings=warnings)
     assert result.warnings == warnings[1:]  # only a crash could have ended the wait for a dump
-    _, rows = table(result.faults, [warning.code for warning in result.warnings])
-    assert [[*row[3:5], row[6]] for row in rows] == [
+    assert [row[3:] for row in report(result).faults.rows[:2]] == [
         ["1.0 s", "2.0 s [1]", "3.0 s [1,2]"],
         ["1.0 s", "", "3.0 s [2]"],
     ]
@@ -439,11 +438,9 @@ def test_the_json_and_junit_reports(tmp_path) -> None:
 
 
 def test_the_table_has_a_cell_for_each_column() -> None:
-    plain = [DrillFault.of(result) for result in (GOOD, Round(FAILOVER, 100.0))]
-    promoted = DrillFault.of(
-        replace(GOOD, promoted=15.0, promotions=(Promotion(clone="db", node="node2", seconds=15.0),))
-    )
-    for faults, columns in ((plain, 8), ([*plain, promoted], 8)):
-        headings, rows = table(faults)
-        assert {len(row) for row in (headings, *rows)} == {columns}
-    assert "15.0 s node2" in rows[-1]
+    plain = (GOOD, Round(FAILOVER, 100.0))
+    promoted = replace(GOOD, promoted=15.0, promotions=(Promotion(clone="db", node="node2", seconds=15.0),))
+    for measured in (plain, (*plain, promoted)):
+        table = report(DrillResult.of_outcome(DrillOutcome("x", measured), drill="cts", seed=1)).faults
+        assert {len(row) for row in table.rows} == {len(table.headings)}
+    assert "15.0 s node2" in table.rows[2]

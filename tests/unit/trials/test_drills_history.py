@@ -45,7 +45,7 @@ OUTCOME = DrillOutcome(
 def test_every_request_is_counted_once_in_few_intervals(seed):
     rng = random.Random(seed)  # noqa: S311
     span = rng.choice([0.1, 199.9, 200, 18_000])
-    results = ["acknowledged"] * 4 + ["pending"]
+    results = ["acknowledged"] * 4 + ["refused", "timeout", "pending"]
     requests = [ClientRequest(n, rng.uniform(-0.5, span), None, rng.choice(results)) for n in range(2000)]
     lost = [request.number for request in requests if request.acknowledged][::7]
     counts = request_counts.count_requests(requests, lost, 0.0)
@@ -72,7 +72,7 @@ def page_of(outcome, language="en"):
 
 def test_an_outage_without_an_end_is_a_lower_bound_and_within_no_limit():
     outcome = replace(OUTCOME, rounds=(replace(FAULT, unresponsive=True, still_down=True),))
-    assert page_of(outcome).count("&gt; 2.4 s") == 2
+    assert "<td>&gt; 2.4 s</td>" in page_of(outcome)
     assert "&gt; 2.4 s" not in page_of(OUTCOME)
     assert [check_outage(case, 60).status for case in (OUTCOME, outcome)] == ["passed", "skipped"]
 
@@ -91,19 +91,7 @@ def test_writes_that_could_not_be_lost_are_not_judged_unless_the_drill_has_faile
 def test_the_page_has_the_verdict_and_the_plot():
     page = page_of(OUTCOME)
     assert 'data-verdict="bad"' in page
-    plot = ET.fromstring(page[page.index("<svg") : page.index("</svg>") + 6])
-    kinds = [element.get("class") for element in plot if element.tag.endswith(("rect", "circle"))]
-    assert set(kinds) == {
-        "fault",
-        "acknowledged",
-        "unknown",
-        "lost",
-        "began",
-        "noticed",
-        "fencing",
-        "takeover",
-        "healed",
-    }
+    assert drill_files.plot(DrillResult.of_outcome(OUTCOME, drill="x", seed=None), Context()) in page
     assert 'data-verdict="good"' in page_of(replace(OUTCOME, writes=WriteCheck()), "ko")
 
 

@@ -328,9 +328,11 @@ def test_a_drills_address_is_only_an_ip_address_with_a_path(client, url):
 
 def test_a_drills_address_must_be_in_the_lab(paths):
     def run(url):
-        lab = SimpleNamespace(
-            paths=paths, drill=lambda name, **options: settings_of(name, options, load_lab("x"))
-        )
+        def drill(name, **options):
+            settings = settings_of(name, options, load_lab("x"))
+            return SimpleNamespace(model_copy=lambda **_: settings)
+
+        lab = SimpleNamespace(paths=paths, drill=drill)
         return ACTION.validate_python(
             {"action": "drill", "name": "failover", "resource": "web", "url": url}
         ).run(lab, None)

@@ -1,16 +1,13 @@
 // Starting a drill, and its result.
-import { seconds, t, timeOfDay } from "../state/language.js";
+import { t, timeOfDay } from "../state/language.js";
 import { lastOperation } from "../state/operations.js";
-import { labRuns, state } from "../state/store.js";
-import { Button, Field, Notice, Section } from "../ui/controls.js";
-import { html, useState } from "../ui/html.js";
-import { Icon } from "../ui/icons.js";
+import { labRuns, state, update } from "../state/store.js";
+import { Button, Field, Notice } from "../ui/controls.js";
+import { html, useEffect, useState } from "../ui/html.js";
 import { Panel } from "../ui/panel.js";
 import { Problem } from "../ui/problem.js";
-import { Prose } from "../ui/prose.js";
 import { CommandPreview, confirm } from "./confirm.js";
-import { DrillChart, measures, ranTwice } from "./drill-chart.js";
-import { DrillPlot } from "./drill-plot.js";
+import { DrillResult, remark } from "./drill-result.js";
 import { Progress } from "./progress.js";
 
 // As ServiceUrl in web/actions.py.
@@ -38,7 +35,7 @@ export function DrillView() {
               )}
             </p>
           `}
-      <${DrillForm} hidden=${operation?.state === "running"} />
+      <${DrillForm} last=${operation} />
     <//>
   `;
 }
@@ -54,14 +51,17 @@ function services() {
   ];
 }
 
-/** hidden: it keeps its values for the next drill. */
-function DrillForm({ hidden }) {
+/** last: the previous drill, whose values the form offers again. */
+function DrillForm({ last }) {
   const defaults = { name: "failover", resource: "", url: "", faults: "5", minutes: "5" };
-  const [form, setForm] = useState({ ...defaults, ...state.drillTarget });
+  const [edits, setEdits] = useState(state.drillTarget);
+  useEffect(() => update({ drillTarget: null }), []);
+  const previous = Object.entries(last?.request ?? {}).filter(([, value]) => value !== null);
+  const form = { ...defaults, ...Object.fromEntries(previous), ...edits };
   const bound = (name) => ({
     name,
     value: form[name],
-    onInput: (event) => setForm({ ...form, [name]: event.target.value }),
+    onInput: (event) => setEdits({ ...form, [name]: event.target.value }),
   });
   const amount = (name, label, values) => html`
     <${Field} label=${label}>
@@ -92,7 +92,7 @@ function DrillForm({ hidden }) {
     });
   }
   return html`
-    <form class="stack loose" hidden=${hidden} onSubmit=${submit}>
+    <form class="stack loose" hidden=${last?.state === "running"} onSubmit=${submit}>
       <fieldset class="stack">
         <legend>${t("New drill")}</legend>
         ${Object.entries(drills()).map(
@@ -157,7 +157,6 @@ function Outcome({ operation }) {
     request.url,
     timeOfDay(started),
   ];
-  const faults = result?.faults ?? log.filter((line) => line.kind === "fault").map((line) => line.data);
   return html`
     <h2 class="small" data-drill=${request.name}>${subject.filter(Boolean).join(" · ")}</h2>
     ${operation.state === "running" &&
@@ -168,126 +167,17 @@ function Outcome({ operation }) {
     html`
       <${Problem} problem=${error} />
     `}
-    ${result &&
+    ${operation.state === "cancelled" &&
     html`
-      <${Verdict} result=${result} />
+      <${Notice} tone="warn" role="status" data-verdict="cancelled">
+        <b>${t("The drill was cancelled, so it has no verdict.")}</b>
+        <p>${t("If its last fault has left a node off, power that node on.")}</p>
+      <//>
     `}
-    ${result?.requests &&
-    html`
-      <${DrillPlot} requests=${result.requests} faults=${faults} />
-    `}
-    ${faults.length > 0 &&
-    html`
-      <${DrillChart} faults=${faults} />
-    `}
-    ${result &&
-    html`
-      <${Figures} ...${result} />
-      <${Checks} checks=${result.checks} />
-    `}
-  `;
-}
-
-function outageOf(faults, { gap }) {
-  const unended = faults.find((fault) => fault.still_down);
-  if (unended) return t("The service was still down after {time}.", { time: seconds(unended.gap) });
-  return gap && t("Longest outage: {time}", { time: seconds(gap.max) });
-}
-
-function headlineOf({ not_judged: notJudged, failed, interrupted }) {
-  if (notJudged) return ["warn", notJudged.message];
-  if (failed) return ["bad", t("The cluster did not survive the drill.")];
-  if (interrupted) return ["warn", t("The drill was interrupted.")];
-  return ["good", t("The cluster survived the drill.")];
-}
-
-function Verdict({ result }) {
-  const { figures, faults, seed, evidence } = result;
-  const twice = ranTwice(faults);
-  const [tone, text] = headlineOf(result);
-  return html`
-    <${Notice} tone=${tone} role="status" data-verdict=${tone}>
-      <b>${text}</b>
-      <p>
-        ${twice.length > 0
-          ? t("Started twice: {names}", { names: twice.join(", ") })
-          : outageOf(faults, figures)}
-      </p>
-      ${seed !== null &&
-      html`
-        <p class="small muted">${t("Seed: {seed}", { seed })}</p>
-      `}
-      ${evidence &&
-      html`
-        <p class="small muted">${t("The evidence is in {directory}.", { directory: evidence })}</p>
-      `}
-    <//>
-  `;
-}
-
-/** warnings: what a twin cannot reproduce. Each is a footnote of the figures that it affects. */
-function Figures({ figures, faults, warnings }) {
-  const rows = measures().filter(({ figure }) => figures[figure]);
-  if (!rows.length) return null;
-  const codes = [...new Set(warnings.map(({ code }) => code))];
-  const mark = (code) => `[${codes.indexOf(code) + 1}]`;
-  const marks = (key) =>
-    codes.filter((code) => faults.some((fault) => fault.warnings[key]?.includes(code))).map(mark);
-  return html`
-    <table>
-      <thead>
-        <tr>
-          <td />
-          <th>${t("Median")}</th>
-          <th>${t("Maximum")}</th>
-        </tr>
-      </thead>
-      <tbody>
-        ${rows.map(
-          ({ key, figure, name }) => html`
-            <tr data-figure=${figure}>
-              <th scope="row">${[name, ...marks(key)].join(" ")}</th>
-              <td>${seconds(figures[figure].median)}</td>
-              <td>${seconds(figures[figure].max)}</td>
-            </tr>
-          `,
-        )}
-      </tbody>
-    </table>
-    ${warnings.map(
-      ({ code, message }) => html`
-        <p class="small muted" data-warning=${code}><${Prose} text=${`${mark(code)} ${message}`} /></p>
-      `,
-    )}
-  `;
-}
-
-/** The command line's messages name options that the page does not have. */
-function messageOf({ id, status, message }) {
-  if (status !== "skipped" || !message.includes("--")) return message;
-  return id === "drill.answers"
-    ? t("No client used the service, because no web address was given.")
-    : t("Only the built-in test service is checked for lost writes.");
-}
-
-function Checks({ checks }) {
-  const marks = {
-    passed: { name: "done", tone: "good", label: t("passed") },
-    failed: { name: "failed", tone: "bad", label: t("failed") },
-    skipped: { name: "ring", tone: "neutral", label: t("skipped") },
-  };
-  return html`
-    <${Section} title=${t("Checks")}>
-      <ul class="stack small">
-        ${checks.map(
-          (check) => html`
-            <li class="row top">
-              <${Icon} ...${marks[check.status]} />
-              <span class="grow"><${Prose} text=${messageOf(check)} /></span>
-            </li>
-          `,
-        )}
-      </ul>
-    <//>
+    ${result
+      ? html`
+          <${DrillResult} operation=${operation} />
+        `
+      : log.filter(({ kind }) => kind === "fault").map(({ message }) => remark(message))}
   `;
 }

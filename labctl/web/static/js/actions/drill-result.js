@@ -1,0 +1,141 @@
+// The result of a drill. The server words it and draws its plot, as for `--html`.
+import { t } from "../state/language.js";
+import { useQuery } from "../state/query.js";
+import { ofLab } from "../state/server.js";
+import { Notice, Section } from "../ui/controls.js";
+import { html } from "../ui/html.js";
+import { Icon } from "../ui/icons.js";
+import { Loaded } from "../ui/problem.js";
+import { Prose } from "../ui/prose.js";
+import { useSize } from "../ui/size.js";
+
+const WIDTH_STEP = 40; // pixels; the plot is drawn again when the panel has changed by this much
+const MAX_OPEN_FAULTS = 5; // with more, the checks and the form would be far below
+
+export function DrillResult({ operation: { id, result } }) {
+  const [element, size] = useSize();
+  const width = Math.min(2000, Math.max(240, size.width - (size.width % WIDTH_STEP)));
+  const query = useQuery(size.width ? ofLab(`operations/${id}/drill`) : null, { query: { width } });
+  return html`
+    <div class="stack loose" ref=${element}>
+      <${Loaded} query=${query}>
+        ${({ report, plot }) => html`
+          <${Verdict} ...${report} />
+          ${plot &&
+          html`
+            <img
+              data-chart="drill"
+              width=${size.width}
+              src="data:image/svg+xml,${encodeURIComponent(plot)}"
+              alt=${t("The requests over time, and the events of each fault")}
+            />
+          `}
+          <details open=${result.faults.length <= MAX_OPEN_FAULTS} hidden=${!plot}>
+            <summary>${t("Measurements")}</summary>
+            <div class="stack">
+              <${Outages} ...${report.outages} />
+              <${Faults} ...${report.faults} />
+              ${report.footnotes.map(remark)}
+            </div>
+          </details>
+          <${Checks}
+            title=${report.causes.length ? t("Other checks") : t("Checks")}
+            checks=${report.other_checks}
+          />
+        `}
+      <//>
+      ${result.seed !== null && remark(t("Seed: {seed}", result))}
+      ${result.evidence && remark(t("The evidence is in {directory}.", { directory: result.evidence }))}
+    </div>
+  `;
+}
+
+export const remark = (text) => html`
+  <p class="small muted"><${Prose} text=${text} /></p>
+`;
+
+function Verdict({ verdict, headline, causes, summary }) {
+  const tone = verdict === "none" ? "warn" : verdict;
+  return html`
+    <${Notice} tone=${tone} role="status" data-verdict=${tone}>
+      <b>${headline}</b>
+      ${causes.map(
+        ({ id, message }) => html`
+          <p data-cause=${id}><${Prose} text=${message} /></p>
+        `,
+      )}
+      ${summary &&
+      html`
+        <p>${summary}</p>
+      `}
+    <//>
+  `;
+}
+
+function Outages({ headings, rows }) {
+  if (!rows.length) return null;
+  const cells = (Cell, texts) =>
+    texts.map(
+      (text) => html`
+        <${text ? Cell : "td"}>${text}<//>
+      `,
+    );
+  return html`
+    <table class="outages">
+      <thead>
+        <tr>${cells("th", headings)}</tr>
+      </thead>
+      <tbody>
+        ${rows.map(
+          (row) => html`
+            <tr data-gap=${row[0]}>${cells("td", row)}</tr>
+          `,
+        )}
+      </tbody>
+    </table>
+  `;
+}
+
+/** The panel is too narrow for this table, so each row becomes a paragraph. */
+function Faults({ headings, rows }) {
+  const entry = (time, index) => (time ? `${headings[index + 3]} ${time}`.replaceAll(" ", "\u00a0") : []);
+  return rows.map(
+    ([number, test, where, ...times]) => html`
+      <p class="small" data-fault=${number}>
+        <b>${number && `${number}. `}${test} ${where}</b>
+        <br />
+        ${times.flatMap(entry).join(" · ")}
+      </p>
+    `,
+  );
+}
+
+/** The command line's messages name options that the page does not have. */
+function messageOf({ id, status, message }) {
+  if (status !== "skipped" || !message.includes("--")) return message;
+  return id === "drill.answers"
+    ? t("No client used the service, because no web address was given.")
+    : t("Only the built-in test service is checked for lost writes.");
+}
+
+function Checks({ title, checks }) {
+  const marks = {
+    passed: { name: "done", tone: "good", label: t("passed") },
+    failed: { name: "failed", tone: "bad", label: t("failed") },
+    skipped: { name: "ring", tone: "neutral", label: t("skipped") },
+  };
+  return html`
+    <${Section} title=${title}>
+      <ul class="stack small">
+        ${checks.map(
+          (check) => html`
+            <li class="row top">
+              <${Icon} ...${marks[check.status]} />
+              <span class="grow"><${Prose} text=${messageOf(check)} /></span>
+            </li>
+          `,
+        )}
+      </ul>
+    <//>
+  `;
+}

@@ -1,0 +1,85 @@
+"""Constructed outcomes of drills, for the tests of their reports."""
+
+from dataclasses import replace
+
+from labctl.api.trials.drill_result import DrillResult
+from labctl.client.history import ClientRequest
+from labctl.trials.drills.outcome import DrillOutcome
+from labctl.trials.drills.plan import DrillStep
+from labctl.trials.drills.rounds import Round
+from labctl.trials.drills.takeover import Takeover
+from labctl.trials.drills.trace import ActivePeriod
+
+START, FIRST_FAULT, ROUND_SECONDS = 1000.0, 3.0, 50.0
+CAUSE = "web failed to start on node2 (the configuration has a syntax error)"
+
+
+def requests(*phases, per_second=10):
+    """phases: pairs of a result and its seconds, from the drill's start."""
+    results = [result for result, seconds in phases for _ in range(round(seconds * per_second))]
+    durations = {"acknowledged": 0.01, "refused": 0.01, "timeout": 5.0}
+    history = []
+    for number, result in enumerate(results):
+        start = START + number / per_second
+        history.append(
+            ClientRequest(number, start, None if result == "pending" else start + durations[result], result)
+        )
+    return tuple(history)
+
+
+def failover(number=1):
+    """node2 takes over after 13 s. From 28 s to 34 s, the service moves back to node1."""
+    since_start = FIRST_FAULT + (number - 1) * ROUND_SECONDS
+    began = START + since_start
+    periods = (("node1", -2, 0), ("node2", 13, 28), ("node1", 34, 40))
+    return Round(
+        DrillStep(number, "failover", ("node1",)),
+        began,
+        since_start=since_start,
+        noticed=4.2,
+        fencing=9.1,
+        fenced=("node1",),
+        takeover=Takeover("node1", ("node2",), at=began + 12.8),
+        healed=16.0,
+        gap=13.0,
+        recovered=13.0,
+        healthy_after=34.9,
+        service_periods=tuple(ActivePeriod("web", node, began + a, began + b) for node, a, b in periods),
+    )
+
+
+def passed(faults=1):
+    phases = [("timeout", 9), ("refused", 4), ("acknowledged", 15), ("refused", 6), ("acknowledged", 16)]
+    history = requests(("acknowledged", FIRST_FAULT), *phases * faults)
+    rounds = tuple(failover(number + 1) for number in range(faults))
+    return DrillOutcome("x", rounds, started=START, has_client=True, history=history)
+
+
+def without_client(outcome):
+    return replace(outcome, has_client=False, history=())
+
+
+def still_down(**changes):
+    """Pacemaker runs the service again, but it refuses every request."""
+    takeover = replace(failover().takeover, responded=False)
+    fault = replace(
+        failover(), gap=36.1, recovered=None, still_down=True, unresponsive=True, takeover=takeover
+    )
+    history = requests(("acknowledged", FIRST_FAULT), ("timeout", 9), ("refused", 28))
+    return replace(passed(), rounds=(replace(fault, **changes),), history=history)
+
+
+def failed_start(cause=CAUSE):
+    """Two checks fail, and both name the cause."""
+    return still_down(
+        takeover=Takeover("node1", causes=(cause,)),
+        causes=(cause,),
+        stopped=("web",),
+        healthy_after=None,
+        unresponsive=False,
+        service_periods=failover().service_periods[:1],
+    )
+
+
+def result_of(outcome):
+    return DrillResult.of_outcome(outcome, drill="failover", seed=None)

@@ -12,9 +12,8 @@ import logging
 import os
 import select
 import socket
-from pathlib import Path
 
-from labctl.base import files, syscalls
+from labctl.base import syscalls
 from labctl.base.callers import callers
 from labctl.base.errors import ActionFailed
 from labctl.base.paths import lab_flag
@@ -25,7 +24,6 @@ from labctl.host.peers import CONNECTIONS, PeerUidFilter
 
 log = logging.getLogger("labctl.forward")
 CONNECT_SECONDS = 10.0
-ATF_COM = 2  # arp(7): the lookup is complete
 
 
 async def start_forwarding(
@@ -98,12 +96,6 @@ def lab_socket(bubble: Bubble) -> socket.socket:
     # A socket stays in the namespace that it was created in, so only a temporary thread enters the lab's.
     with ThreadPool(1) as pool:
         return pool.submit(create).result()
-
-
-def neighbour(bubble: Bubble, address: str) -> str | None:
-    """The MAC address to which the lab's bridge sends the packets for an IP address (proc_net(5), arp)."""
-    rows = (line.split() for line in files.read(Path(f"/proc/{bubble.init}/net/arp")).splitlines())
-    return next((row[3] for row in rows if row[0] == address and int(row[2], 16) & ATF_COM), None)
 
 
 def _enter_network(bubble: Bubble) -> None:

@@ -55,6 +55,11 @@ class RequestLog:
     def requests(self) -> tuple[ClientRequest, ...]:
         return tuple(self._requests.values())
 
+    def take_ended(self) -> list[ClientRequest]:
+        """Return the requests that have ended, and forget them."""
+        ended = [number for number, request in self._requests.items() if request.end is not None]
+        return [self._requests.pop(number) for number in ended]
+
     def add(self, line: str) -> None:
         try:
             event, number, at, *news = json.loads(line)

@@ -48,6 +48,13 @@ class ClientProcess:
         """Return all requests so far."""
         return self._updated().requests()
 
+    def take_ended(self) -> list[ClientRequest]:
+        """Return the requests that have ended, and forget them, so that the history does not grow."""
+        return self._updated().take_ended()
+
+    def has_exited(self) -> bool:
+        return self._client.poll() is not None
+
     def last_failure(self) -> str:
         """Return the output of the last request that failed."""
         return self._updated().last_failure

@@ -18,7 +18,7 @@ SCHEMES: Final = ("http", "https", "postgresql", "mysql", "tcp")
 class Requests(NamedTuple):
     """What a client sends. The program describes each mode and its arguments."""
 
-    mode: Literal["run", "pipe", "udp", "post", "ask"]
+    mode: Literal["run", "pipe", "udp", "post", "ask", "visit"]
     arguments: Sequence[str]
     first: int = 1
 

@@ -26,6 +26,7 @@ SUBPROTOCOL = "labctl"
 CLOSE_REFUSED, CLOSE_ENDED = 4400, 4410
 
 T = TypeVar("T")
+Url = Annotated[str, Field(max_length=4000, pattern=r"^[^\x00-\x20\x7f]+$")]
 TerminalState = Literal["connecting", "connected", "waiting", "exited"]
 
 
@@ -112,6 +113,16 @@ class LanguageChoice(Incoming):
     language: Code
 
 
+class ShownServices(Incoming):
+    """The services that a tab shows: in its service view, and in a lesson."""
+
+    type: Literal["services"]
+    urls: list[Url] = Field(max_length=2)
+
+
+TAB_CHOICE: TypeAdapter[LanguageChoice | ShownServices] = TypeAdapter(
+    Annotated[LanguageChoice | ShownServices, Field(discriminator="type")]
+)
 TERMINAL_CONTROL: TypeAdapter[Size | Acknowledgement] = TypeAdapter(
     Annotated[Size | Acknowledgement, Field(discriminator="type")]
 )

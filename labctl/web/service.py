@@ -33,10 +33,9 @@ FRAME_POLICY = (
 
 
 class ServiceRequest(protocol.Incoming):
-    url: Annotated[str, Field(max_length=4000, pattern=r"^[^\x00-\x20\x7f]+$")]
+    url: protocol.Url
     form: str | None = None
     cookie: Annotated[str, Field(max_length=8000, pattern=r"^[ -~]*$")] = ""
-    quick: bool = False
 
 
 async def list_addresses(request: Request) -> Response:
@@ -49,9 +48,7 @@ async def request_service(request: Request) -> Response:
     site = site_of(request)
     session, wanted = await site.session(request), protocol.parsed(ServiceRequest, await body_of(request))
     async with session.service_requests:
-        answer = await call(
-            session.service_client.request, wanted.url, wanted.form, wanted.cookie, wanted.quick
-        )
+        answer = await call(session.service_client.request, wanted.url, wanted.form, wanted.cookie)
     return json_response(answer, site.language(request))
 
 

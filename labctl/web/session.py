@@ -18,6 +18,7 @@ from labctl.web.course_activity import CourseActivity
 from labctl.web.exam import ExamClock
 from labctl.web.grading import LiveGrading
 from labctl.web.operations import Operations
+from labctl.web.service_visits import ServiceVisits
 from labctl.web.settings import WebSettings
 from labctl.web.terminals import Terminals
 
@@ -47,6 +48,7 @@ class LabSession:
             on_end=self._grading.after_command,
         )
         self.service_client, self.service_requests = ServiceClient(lab), asyncio.Semaphore(SERVICE_REQUESTS)
+        self.visits = ServiceVisits(lab, self.board)
         self._exam = ExamClock(
             lab, self.board, self.operations, is_idle=self._may_grade, on_start=self._renew_shells
         )
@@ -66,7 +68,13 @@ class LabSession:
                 self._linger.cancel()
             if self._cancel is None:
                 self._cancel = Cancellation()
-                for work in (self._observe, self._grading.run, self._activity.run, self._exam.run):
+                for work in (
+                    self._observe,
+                    self._grading.run,
+                    self._activity.run,
+                    self._exam.run,
+                    self.visits.run,
+                ):
                     self._tasks.add(task := asyncio.create_task(work(self._cancel)))
                     task.add_done_callback(self._tasks.discard)
             await self._observed.wait()
@@ -83,10 +91,10 @@ class LabSession:
     def _stop(self) -> None:
         if self._cancel:
             self._cancel.cancel()
-        self._cancel = self._state = None
+        self._cancel = self._state = self.visits.state = None
         self._observed.clear()
         self.terminals.follow(None)
-        for key in ("state", "timeline", "course", "activity", "exam"):
+        for key in ("state", "timeline", "course", "activity", "exam", "services"):
             self.board.remove(key)
 
     async def _observe(self, cancel: Cancellation) -> None:
@@ -103,7 +111,7 @@ class LabSession:
 
     def _post(self, update: Update, cancel: Cancellation) -> None:
         if cancel is self._cancel:
-            self._state = update.state
+            self._state = self.visits.state = update.state
             self.board.post("state", {"state": update.state})
             self.board.post("timeline", dict(update.timeline))
             self.terminals.follow(update.state)

@@ -67,10 +67,16 @@ async def events(socket: WebSocket) -> None:
             await _write(socket, await reader.next())
 
     async def receive(reader: Reader) -> None:
-        async for message in _received(socket):
-            language = protocol.parsed(protocol.LanguageChoice, message).language
-            reader.set_language(language)
-            session.terminals.set_language(language)
+        try:
+            async for message in _received(socket):
+                choice = protocol.parsed(protocol.TAB_CHOICE, message)
+                if isinstance(choice, protocol.ShownServices):
+                    session.visits.show(reader, choice.urls)
+                else:
+                    reader.set_language(choice.language)
+                    session.terminals.set_language(choice.language)
+        finally:
+            session.visits.show(reader, [])
 
     site = site_of(socket)
     async with _accepted(socket):

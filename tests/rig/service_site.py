@@ -44,11 +44,15 @@ class Handler(BaseHTTPRequestHandler):
             self.wfile.write(body)
 
     def do_GET(self):
-        if self.path == "/suspended" and NAME == "node1" and self.server.has_answered:
+        if self.path == "/suspend":
+            self.server.is_suspended = True
+            self.answer(200)
+        elif self.path == "/suspended" and self.server.is_suspended:
             time.sleep(60)
         elif self.path == "/suspended":
-            self.server.has_answered = True
             self.answer(200, *PAGES["/"])
+        elif self.path == "/broken":
+            self.answer(500, body=b"<h1>Broken</h1>")
         elif self.path == "/slow":
             time.sleep(4)
             self.answer(200, *PAGES["/"])
@@ -78,6 +82,6 @@ class Handler(BaseHTTPRequestHandler):
 
 
 with ThreadingHTTPServer(("", 80), Handler) as server:
-    server.has_answered = False
+    server.is_suspended = False
     os.write(1, b"ready\n")
     server.serve_forever()

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import queue
 import threading
+from types import SimpleNamespace
 
 import pytest
 
@@ -14,6 +15,7 @@ from labctl.api.course import experiment, grading, results, starting
 from labctl.api.course.session import Course
 from labctl.api.watching import live
 from labctl.api.watching.live_result import Timeline, Update
+from labctl.api.watching.service_visit import ServicePeriod
 from labctl.base.context import cancellation
 from labctl.base.errors import LabError
 from labctl.base.text import Text
@@ -23,7 +25,7 @@ from labctl.diagnose.incidents.recoveries import FaultReaction
 from labctl.lab import resolved
 from labctl.lab.up.options import LabOptions, settled
 from labctl.labfile.load import load_lab
-from labctl.web import instance
+from labctl.web import instance, service_visits
 from labctl.web.app import create_app, page_routes
 from labctl.web.server import libraries
 from tests.rig import page_states as states
@@ -68,6 +70,7 @@ class StagedLab:
         self._cues = queue.Queue()
         self._update = None
         self._threads = []
+        self.visit_ended = threading.Event()
         self.show(shop_on("node1"))
 
     def show(self, state, timeline=None):
@@ -106,6 +109,11 @@ class StagedLab:
                 if shown is not self._update:
                     on_update(shown := self._update)
                 lab.context.cancel.sleep(0.05)
+
+    def begin_visit(self, _lab, _url):
+        """The shop answers from node1."""
+        answers = [ServicePeriod(begin=100, end=FAULT_AT, status=200, node="node1")]
+        return SimpleNamespace(read=lambda _: answers, end=self.visit_ended.set)
 
     def reset_for(self, _env, paths, exercise, *, say, **_):
         progress.update(paths, active="")
@@ -149,6 +157,7 @@ def staged_lab(state_dir):
     staged.client = Client(address.url, lab.name)
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(live, "watch", staged.watch)
+        patch.setattr(service_visits, "begin_visit", staged.begin_visit)
         patch.setattr(attempt, "reset_for", staged.reset_for)
         patch.setattr(experiment, "run", staged.experiment)
         patch.setattr(grading, "check", _record_pass)

@@ -87,6 +87,7 @@ class LiveCluster(Result):
     sides: list[Side] = Field(description="The partitions that run Pacemaker, the authoritative one first.")
     duplicates: list[Duplicate] = Field(default=[], description="The resources that run twice.")
     unreachable: list[str] = Field(default=[], description="The servers that listen on other addresses.")
+    services: dict[str, list[str]] = Field(default={}, description="The resources behind each IP address.")
 
     @field_validator("sides")
     @classmethod
@@ -134,6 +135,11 @@ def live_cluster(
             for duplicate in duplicates(roster, reports)
         ],
         unreachable=[server.resource for server in unreachable_servers(roster, reports)],
+        services={
+            address.ip: sorted(address.companions)
+            for side in sides
+            for address in reports[side.reference].addresses
+        },
     )
 
 

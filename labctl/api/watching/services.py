@@ -1,4 +1,4 @@
-"""A client of the web services in a lab, which also finds out which node answers."""
+"""The addresses of the web services in a lab, and single requests for their content."""
 
 from __future__ import annotations
 
@@ -28,14 +28,12 @@ from labctl.host import processes
 from labctl.lab.examine import examine_resources
 from labctl.lab.resolved import ResolvedLab
 from labctl.labfile.model import LabSpec
-from labctl.nodes.engine.container import mac
 from labctl.nodes.facts import NodeFacts
 from labctl.pacemaker.cib.configuration import CibConfiguration, read_configuration
 from labctl.pacemaker.cib.service_addresses import ADDRESS_AGENTS
 
-CONNECT_SECONDS = 2.0  # short, because it limits how precisely an outage is measured
+CONNECT_SECONDS = 2.0
 ANSWER_SECONDS = 15.0  # Tomcat compiles a page at its first request
-QUICK_ANSWER_SECONDS = 2.0  # for the requests that are sent while an earlier one still waits
 FIND_SECONDS = 10.0
 MAX_BODY_BYTES = 2 * 1024 * 1024
 MAX_COOKIES = 30
@@ -60,7 +58,6 @@ class ServiceAnswer(Result):
     """The response to one request; a redirect is not followed."""
 
     failure: ServiceFailure | None = None
-    node: str | None = Field(default=None, description="The node that accepted the connection, if known.")
     status: int | None = None
     content_type: str = ""
     location: str = ""
@@ -115,14 +112,14 @@ def address_in_lab(host: str, lab: LabSpec) -> IPv4Address | None:
 
 
 @dataclass(frozen=True)
-class _Destination:
+class ServiceDestination:
     address: str
     port: int
     host: str
     target: str
 
 
-def _destination(url: str, lab: LabSpec) -> _Destination:
+def destination_of(url: str, lab: LabSpec) -> ServiceDestination:
     """Resolve an http:// URL that names a node or an address of the lab. Raises UsageError for any other."""
     if url.lower().startswith("https:"):
         raise UsageError(
@@ -139,7 +136,9 @@ def _destination(url: str, lab: LabSpec) -> _Destination:
             if address is None:  # a node's name stands for its address on the cluster's first link
                 address = lab.node(name).address(lab.cluster.links[0])
             path_and_query = quote(urlunsplit(("", "", parts.path or "/", parts.query, "")), URL_CHARACTERS)
-            return _Destination(str(address), parts.port or 80, host=parts.netloc, target=path_and_query)
+            return ServiceDestination(
+                str(address), parts.port or 80, host=parts.netloc, target=path_and_query
+            )
     raise UsageError(
         Text("{url} is not an address in this lab.", url=url),
         fix=Text(
@@ -159,15 +158,10 @@ class ServiceClient:
         self._cache: tuple[Bubble, ResolvedLab, Deadline] | None = None  # of _running_lab()
 
     @operation
-    def request(
-        self, url: str, form: str | None = None, cookie: str = "", quick: bool = False
-    ) -> ServiceAnswer:
-        """GET the URL, or POST a URL-encoded form to it. Raises UsageError, ActionFailed.
-
-        quick: give up sooner, so that requests to a hanging service do not pile up.
-        """
+    def request(self, url: str, form: str | None = None, cookie: str = "") -> ServiceAnswer:
+        """GET the URL, or POST a URL-encoded form to it. Raises UsageError, ActionFailed."""
         bubble, resolved = self._running_lab()
-        destination = _destination(url, resolved.lab)
+        destination = destination_of(url, resolved.lab)
         with forward.lab_socket(bubble) as connection:
             try:
                 connection.settimeout(scaled(CONNECT_SECONDS, resolved))
@@ -176,12 +170,7 @@ class ServiceClient:
                 return ServiceAnswer(
                     failure="refused" if error.errno == errno.ECONNREFUSED else "unreachable"
                 )
-            # A cluster's IP address moves between nodes. The MAC address shows which node has answered.
-            mac_address = forward.neighbour(bubble, destination.address)
-            node = _node_with(mac_address, resolved.lab)
-            deadline = Deadline(QUICK_ANSWER_SECONDS if quick else ANSWER_SECONDS, resolved)
-            answer = _send_request(connection, destination, form, cookie, deadline)
-        return answer.model_copy(update={"node": node})
+            return _send_request(connection, destination, form, cookie, Deadline(ANSWER_SECONDS, resolved))
 
     def _running_lab(self) -> tuple[Bubble, ResolvedLab]:
         """Return the running lab's bubble (its namespaces) and its record, cached for FIND_SECONDS.
@@ -199,13 +188,12 @@ class ServiceClient:
         return bubble, resolved
 
 
-def _node_with(hardware_address: str | None, lab: LabSpec) -> str | None:
-    owners = {mac(node.name, nic.name): node.name for node in lab.nodes for nic in node.interfaces}
-    return owners.get(hardware_address or "")
-
-
 def _send_request(
-    connection: socket.socket, destination: _Destination, form: str | None, cookie: str, deadline: Deadline
+    connection: socket.socket,
+    destination: ServiceDestination,
+    form: str | None,
+    cookie: str,
+    deadline: Deadline,
 ) -> ServiceAnswer:
     """Send one HTTP request over an open connection, and return the response or the kind of failure."""
     headers = {"Host": destination.host, "User-Agent": "labctl", "Accept": "*/*"}

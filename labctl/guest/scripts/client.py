@@ -8,6 +8,7 @@ pipe COMMAND...            passes the numbers to one command, which prints each 
 udp ADDRESS PORT           sends the numbers to a drill's built-in service (drill_log.py)
 post URL                   sends the numbers to the lessons' shop (shop.py)
 ask URL EXPECTED SITE...   asks a server without writing; see Inquiry
+visit URL EXPECTED SITE... as ask, but less often, and names the MAC address that has answered
 
 Except in the mode `pipe`, a request that hangs does not delay the next one.
 
@@ -33,12 +34,15 @@ import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
 from ipaddress import ip_address, ip_network
+from pathlib import Path
 from urllib.parse import SplitResult, urljoin, urlsplit
 
 ACKNOWLEDGED, REFUSED, TIMEOUT = "acknowledged", "refused", "timeout"
 # All seconds at the timeout factor 1.
 REQUEST_SECONDS, LIMIT_SECONDS = 0.1, 5.0  # between two requests, and for one
 UDP_SECONDS = 0.05
+VISIT_SECONDS, VISIT_LIMIT_SECONDS = 0.25, 15.0  # Tomcat compiles a page at its first request
+MAX_VISIT_SECONDS = 0.5  # at any timeout factor, because a second without an answer is an outage
 ORDER_SECONDS, ORDER_LIMIT_SECONDS = 0.25, 1.0
 # A server that syncs its data late loses only the writes since its last sync, so they must be frequent.
 PIPE_SECONDS = 0.001
@@ -298,7 +302,10 @@ class Inquiry:
         if self._expects_same and status < 500:
             self._right_status = self._right_status or status
         if not (status == self._right_status if self._expects_same else status < 400):
-            raise WrongAnswer(f"HTTP {status}")
+            raise WrongAnswer(self._described(status))
+        return self._described(status)
+
+    def _described(self, status: int) -> str:
         return f"HTTP {status}"
 
 
@@ -341,7 +348,28 @@ def ask(factor: float, first: int, url: str, expected: str, *sites: str) -> None
     in_threads(ticks(first, REQUEST_SECONDS * factor), Inquiry(url, expected, sites, LIMIT_SECONDS * factor))
 
 
-MODES: dict[str, Callable[..., None]] = {"run": run, "pipe": pipe, "udp": udp, "post": post, "ask": ask}
+class Visit(Inquiry):
+    """A service's IP address moves between nodes, so only the MAC address tells which one has answered."""
+
+    def _described(self, status: int) -> str:
+        address = self._address(self._url)
+        rows = (line.split() for line in Path("/proc/net/arp").read_text().splitlines())  # proc_net(5)
+        return f"HTTP {status} from " + next((row[3] for row in rows if row[0] == address), "")
+
+
+def visit(factor: float, first: int, url: str, expected: str, *sites: str) -> None:
+    requests = ticks(first, min(VISIT_SECONDS * factor, MAX_VISIT_SECONDS))
+    in_threads(requests, Visit(url, expected, sites, VISIT_LIMIT_SECONDS * factor))
+
+
+MODES: dict[str, Callable[..., None]] = {
+    "run": run,
+    "pipe": pipe,
+    "udp": udp,
+    "post": post,
+    "ask": ask,
+    "visit": visit,
+}
 
 if __name__ == "__main__":
     MODES[sys.argv[1]](float(sys.argv[2]), int(sys.argv[3]), *sys.argv[4:])

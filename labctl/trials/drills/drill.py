@@ -12,7 +12,7 @@ from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
 from labctl.base.text import Joined, ProgressCallback, Text
 from labctl.bubble.start import Bubble, await_podman
-from labctl.client.history import OUTAGE_SECONDS, from_fault
+from labctl.client.history import OUTAGE_SECONDS, from_fault, outages
 from labctl.nodes import fault_history
 from labctl.nodes.fault_history import MeasuredOutage
 from labctl.trials.drills import cleanup
@@ -157,8 +157,11 @@ class DrillRun:
         outage = from_fault(testbed.outage(measured, end), began)
         is_outage = outage.seconds >= OUTAGE_SECONDS
         has_ended = is_outage and outage.end < end
-        if has_ended and actions.service:
-            fault_history.append(self.paths, MeasuredOutage(resource_of(actions.service), *outage))
+        if testbed.workload and actions.service:  # the timeline and `why` call only a client's gaps outages
+            for gap in outages(testbed.workload.history(), began, end):
+                if gap.end < end:
+                    seen = MeasuredOutage(resource_of(actions.service), *from_fault(gap, began))
+                    fault_history.append(self.paths, seen)
         return replace(
             measured,
             gap=outage.seconds,

@@ -13,7 +13,7 @@ from labctl.api.course import grading, results
 from labctl.api.course.session import Course
 from labctl.base.errors import ActionFailed, HostLacks
 from tests.rig.course import COURSE
-from tests.rig.page import HANGUL, new_tab
+from tests.rig.page import HANGUL, SECONDS, new_tab
 from tests.rig.staged_lab import BOOTING, END, failover_records, staged_lab
 
 pytestmark = pytest.mark.minutes(2)
@@ -33,16 +33,14 @@ def staged(tmp_path):
 
 @pytest.fixture
 def tab(staged, browser):
-    """Its terminals have a prompt, and the shop answers it."""
+    """Its terminals have a prompt."""
 
     def prompt(socket):
         socket.send(json.dumps({"type": "status", "state": "connected"}))
         socket.send(b"# ")
 
-    answer = {"node": "node1", "status": 200, "cookies": [], "body": ""}
     with new_tab(browser) as opened:
         opened.page.route_web_socket(re.compile("/terminals/"), prompt)
-        opened.page.route(re.compile("/api/.*/service"), lambda route: route.fulfill(json=answer))
         opened.open(staged.client.url)
         yield opened
 
@@ -179,6 +177,7 @@ def test_a_lesson_shows_its_customers_instead_of_a_terminal(staged, tab):
 
     staged.cue(failover_records(now=109))
     tab.see(shop="live")
+    assert staged.visit_ended.wait(SECONDS)
     tab.see(customer="node4", experience="waiting")
     expect(tab.see(figure="outage")).to_contain_text("7.0")
     staged.cue(failover_records(now=118), END)

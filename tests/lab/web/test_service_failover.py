@@ -4,16 +4,13 @@ from __future__ import annotations
 
 import contextlib
 import re
-from types import SimpleNamespace
 
 import pytest
 from playwright.sync_api import expect
 
 from labctl import LabError
-from labctl.labfile.family import load_family
-from tests.rig.page import chromium, new_tab
+from tests.rig.apache_shop import SUSPEND, open_shop
 from tests.rig.timelines import shown_steps
-from tests.rig.web import serving
 
 pytestmark = [
     pytest.mark.needs("browser"),
@@ -22,34 +19,11 @@ pytestmark = [
     pytest.mark.minutes(7),
 ]
 
-PREPARE = """
-! systemctl --quiet is-enabled "$3" || systemctl disable --now "$3"
-echo "<h1>$4</h1>" >"$1/index.html"
-printf '<Location /server-status>\\nSetHandler server-status\\nRequire local\\n</Location>\\n' >"$2/s.conf"
-"""
-CREATE = """
-pcs resource create vip ocf:heartbeat:IPaddr2 ip="$1" --disabled
-pcs resource create web ocf:heartbeat:apache configfile="$2" statusurl="$3" --disabled
-pcs resource group add shop vip web
-pcs resource enable vip web
-"""
-SUSPEND = "kill -STOP $(pidof apache2 httpd)"
-
 
 @pytest.fixture
 def shop(lab):
-    """Apache behind a virtual address, which runs on the node `first`, and the lab's page."""
-    description = lab.description()
-    family, vip = load_family(description.family), str(description.vips.web)
-    places = family.paths["web_root"], family.paths["web_dropins"], family.units["web"]
-    for node in lab.nodes:
-        node.run("sh", "-ec", PREPARE, "prepare", *places, node.name)
-    options = vip, family.paths["web_conf"], family.values["web_status_url"]
-    lab.node("node1").run("sh", "-ec", CREATE, "create", *options)
-    first = lab.wait_for_resource("web").node
-    with serving(lab.name) as server, chromium() as browser, new_tab(browser) as tab:
-        tab.open(server.url)
-        yield SimpleNamespace(first=first, vip=vip, dropins=places[1], server=server, tab=tab)
+    with open_shop(lab) as opened:
+        yield opened
 
 
 def drill_from_the_page(shop):

@@ -5,25 +5,32 @@ from __future__ import annotations
 import base64
 import json
 import re
+import time
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 from playwright.sync_api import expect
 
 from labctl.api.common.handle import LabHandle
-from labctl.api.watching import services
+from labctl.api.watching import live, services
+from labctl.base import files
 from labctl.base.context import Context
+from labctl.base.wait import wait_until
 from labctl.bubble.start import Bubble
 from labctl.classroom.gateway import create_gateway
 from labctl.classroom.record import Store
 from labctl.classroom.roster import RosterEntry
 from labctl.labfile.load import load_lab
-from labctl.web import instance
+from labctl.nodes import fault_history
+from labctl.nodes.fault_history import MeasuredOutage
+from labctl.web import instance, service_visits
 from labctl.web.server import libraries
 from tests.rig import page_states as states
 from tests.rig.classroom import PageClient
-from tests.rig.page import HANGUL
+from tests.rig.page import HANGUL, SECONDS
 from tests.rig.service_network import VIP, ServiceNetwork
+from tests.rig.staged_lab import StagedLab
 from tests.rig.web import page_without_lab, served
 
 pytestmark = pytest.mark.minutes(2)
@@ -31,20 +38,27 @@ pytestmark = pytest.mark.minutes(2)
 HOME = f"http://{VIP}/"
 MEMBERS = states.names(4)
 GROUP = [states.resource(name, "node1", group="shop") for name in ("vip", "web")]
-STATE = states.lab(states.cluster("lab", MEMBERS, states.side(MEMBERS, GROUP)))
+STATE = states.lab(
+    states.cluster("lab", MEMBERS, states.side(MEMBERS, GROUP), services={VIP: ["vip", "web"]})
+)
+OBSERVER = StagedLab(None)
 
 
 @pytest.fixture(scope="module")
 def network():
     lab = load_lab("x")
+
+    def bubble(handle):
+        handle.paths.logs.mkdir(parents=True, exist_ok=True)
+        return Bubble(handle.name, made.bridge, made.bridge)
+
     with ServiceNetwork() as made, pytest.MonkeyPatch.context() as patch:
         made.start(lab)
         offered = services.ServiceAddresses(services=[services.ServiceAddress(url=HOME, resource="shop")])
-        patch.setattr(
-            LabHandle, "require_running", lambda paths: Bubble(paths.name, made.bridge, made.bridge)
-        )
+        patch.setattr(LabHandle, "require_running", bubble)
         patch.setattr(LabHandle, "resolved", lambda _: SimpleNamespace(lab=lab, timeout_factor=1.0))
         patch.setattr(services, "addresses", lambda _: offered)
+        patch.setattr(live, "watch", OBSERVER.watch)
         yield made
 
 
@@ -75,18 +89,26 @@ def any_page(request):
 
 @pytest.fixture(autouse=True)
 def _on_node1(network):
+    """Like a restore, this discards the answers that the server has kept from earlier tests."""
+    wait_until("the clients of earlier tests to end", lambda: not running_clients(), timeout=SECONDS)
     network.move("node1")
+    OBSERVER.show(STATE.model_copy(update={"replaced_at": time.time()}))
 
 
-def show(tab, client, state=STATE):
+def running_clients():
+    tasks = Path("/proc/self/task").glob("*/children")
+    return [
+        pid for children in tasks for pid in files.read(children).split() if "\0visit\0" in command_of(pid)
+    ]
+
+
+def command_of(pid):
+    return files.read(Path(f"/proc/{pid}/cmdline"))
+
+
+def show(tab, client):
     """Open the view, and return the content of its frame."""
-
-    def feed(socket):
-        if "/events" in socket.url:
-            socket.send(json.dumps({"type": "hello", "now": states.NOW, "server": "generated"}))
-            socket.send(states.message(state))
-
-    tab.page.route_web_socket(re.compile(""), feed)
+    tab.page.route_web_socket(re.compile("/terminals/"), lambda _: None)
     tab.open(client.url)
     tab.go("service")
     return tab.find(service="content").content_frame
@@ -118,9 +140,9 @@ def test_a_failover_shows_the_outage_and_the_next_node(any_page, network, tab):
     tab.see(answer="unreachable")
     expect(tab.find(service="content")).to_be_hidden()
     tab.go("snapshots")
+    tab.see(summary="service")
     network.move("node2")
-    with tab.page.expect_response(lambda response: '"node":"node2"' in response.text()):
-        pass
+    tab.see(summary="healthy")
     tab.go("service")
     expect(content.locator("h1")).to_have_text("Shop on node2")
     assert periods(tab) == ["node2", "none", "node1"]
@@ -133,11 +155,86 @@ def test_the_view_keeps_asking_while_a_request_hangs(own_page, network, tab, mon
     content = show(tab, own_page)
     tab.see(answer=200)
     visit(tab, f"{VIP}/suspended")
-    tab.see(answer="timeout")
+    tab.see(answer=200, by="node1")
+    ask(own_page, "http://node1/suspend")
+    tab.see(period="none")
     network.move("node2")
     tab.see(answer=200, by="node2")
     expect(content.locator("h1")).to_have_text("Shop on node2")
     assert periods(tab) == ["node2", "none", "node1"]
+
+
+def test_the_headline_is_not_green_while_the_service_answers_with_an_error(own_page, tab):
+    show(tab, own_page)
+    tab.see(answer=200)
+    visit(tab, f"{VIP}/broken")
+    expect(tab.see(summary="service")).to_contain_text("500")
+    tab.page.uncheck("[name=repeat]")
+    tab.see(summary="healthy")
+    assert running_clients() == []
+
+
+def show_in(events, *urls):
+    events.socket.send(json.dumps({"type": "services", "urls": urls}))
+
+
+def answers(events, *expected):
+    """Wait until the periods of HOME have these nodes, each with whether it ran one of two instances."""
+
+    def of(message):
+        history = message["services"].get(HOME)
+        return history["periods"] if history and history["is_current"] else []
+
+    return of(
+        events.until("services", lambda sent: [(p["node"], p["twice"]) for p in of(sent)] == [*expected])
+    )
+
+
+def test_all_tabs_share_one_client_whose_outages_are_recorded_for_the_timeline(
+    own_page, network, monkeypatch
+):
+    recorded = []
+    monkeypatch.setattr(fault_history, "append", lambda _, outage: recorded.append(outage))
+    with own_page.events() as first:
+        with own_page.events() as second:
+            show_in(second, HOME)
+            answers(second, ("node1", False))
+            show_in(first, HOME)
+            network.move(None)
+            answers(second, ("node1", False), (None, False))
+            [client] = running_clients()
+        network.move("node2")
+        _, gap, _ = answers(first, ("node1", False), (None, False), ("node2", False))
+        assert running_clients() == [client]
+    assert recorded == [MeasuredOutage(name, gap["begin"], gap["end"]) for name in ("vip", "web")]
+    wait_until("the client to end", lambda: not running_clients(), timeout=SECONDS)
+
+
+def test_the_period_with_two_instances_ends_with_the_split_and_a_restore_clears_all(own_page):
+    now = time.time()
+    with own_page.events() as events:
+        OBSERVER.show(states.split_brain().model_copy(update={"replaced_at": now}))
+        events.until("state", lambda state: state["replaced_at"] == now)
+        show_in(events, HOME)
+        answers(events, ("node1", True))
+        OBSERVER.show(STATE.model_copy(update={"replaced_at": now}))
+        answers(events, ("node1", True), ("node1", False))
+        OBSERVER.show(STATE.model_copy(update={"replaced_at": time.time()}))
+        answers(events, ("node1", False))
+
+
+def test_only_a_few_services_of_the_lab_are_repeated(own_page, monkeypatch):
+    monkeypatch.setattr(service_visits, "MAX_SERVICES", 1)
+
+    def problem_of(url):
+        sent = events.until("services", lambda sent: sent["services"].get(url, {}).get("problem"))
+        return sent["services"][url]["problem"]["code"]
+
+    with own_page.events() as events:
+        show_in(events, own_page.address("/"))
+        assert problem_of(own_page.address("/")) == "service.outside_lab"
+        show_in(events, HOME, f"{HOME}echo")
+        assert problem_of(f"{HOME}echo") == "service.too_many"
 
 
 def test_a_slow_service_is_still_shown(own_page, tab):
@@ -209,7 +306,8 @@ def test_the_drill_gets_the_address(own_page, tab):
 
 
 def test_an_exercise_that_conceals_the_cluster_also_conceals_the_node(own_page, tab):
-    show(tab, own_page, STATE.model_copy(update={"concealed": True}))
+    OBSERVER.show(STATE.model_copy(update={"concealed": True}))
+    show(tab, own_page)
     expect(tab.page.locator("[name=address]")).to_have_value("")
     visit(tab, VIP)
     tab.see(answer=200)
@@ -238,11 +336,11 @@ def test_what_cannot_be_displayed_is_explained(own_page, tab):
 @pytest.mark.parametrize(
     ("path", "failure"), [("garbage", "not-http"), ("cut", "closed"), ("trickle", "timeout")]
 )
-def test_a_broken_answer_is_a_failure_of_its_node(own_page, monkeypatch, path, failure):
+def test_a_broken_answer_is_a_failure(own_page, monkeypatch, path, failure):
     if failure == "timeout":
         monkeypatch.setattr(services, "ANSWER_SECONDS", 1.0)
     answer = ask(own_page, HOME + path)
-    assert (answer["failure"], answer["node"], answer["status"]) == (failure, "node1", None)
+    assert (answer["failure"], answer["status"]) == (failure, None)
 
 
 def test_a_path_is_sent_encoded(own_page):

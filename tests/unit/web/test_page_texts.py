@@ -46,6 +46,16 @@ def test_the_terms_are_those_of_the_command_line(avoided):
     assert [korean for korean in KOREAN.values() if avoided in korean] == []
 
 
+def test_every_imported_module_exists():
+    """A missing one leaves the whole page blank, without an error in it."""
+    imports = [
+        (path, name) for path, source in SOURCES.items() for name in re.findall(r'from "(\..*)";', source)
+    ]
+    assert [
+        name for path, name in imports if "vendor" not in name and not (path.parent / name).exists()
+    ] == []
+
+
 def test_no_source_writes_markup():
     assert files_with(r"innerHTML|InnerHTML|outerHTML|insertAdjacentHTML|document\.write") == []
 

@@ -1,9 +1,9 @@
 // What the customers of a lesson's shop see, from the receipts that they keep in the lab.
-import { client, noteSeen, open } from "../service/client.js";
+import { historyOf, useRequests } from "../service/history.js";
 import { seconds, t } from "../state/language.js";
 import { runningOperation } from "../state/operations.js";
 import { state } from "../state/store.js";
-import { html, useEffect } from "../ui/html.js";
+import { html } from "../ui/html.js";
 import { Icon } from "../ui/icons.js";
 
 const SHORTEST_AXIS_SECONDS = 20; // the bars grow into it, instead of filling it from the first second
@@ -71,12 +71,8 @@ function Totals({ confirmed, lost, outage }) {
 
 /** Before the experiment there are no customers yet, so the page itself visits the shop. */
 function Storefront({ url }) {
-  useEffect(() => {
-    open(url);
-    const timer = setInterval(noteSeen, 500);
-    return () => clearInterval(timer);
-  }, [url]);
-  const { answer } = client();
+  useRequests("storefront", url);
+  const { latest: answer } = historyOf(url);
   const [tone, icon, text] = !answer
     ? ["neutral", "clock", t("Loading…")]
     : answer.status

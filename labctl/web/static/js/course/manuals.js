@@ -1,5 +1,5 @@
 // The manuals of an exercise, named after their addresses.
-import { parsedUrl } from "../service/client.js";
+import { parsedUrl } from "../service/browser.js";
 import { t } from "../state/language.js";
 import { html } from "../ui/html.js";
 import { Icon } from "../ui/icons.js";

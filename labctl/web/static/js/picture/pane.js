@@ -102,10 +102,14 @@ function LabName() {
 }
 
 function Summary({ live }) {
-  const { course, connection, uncovered } = state;
+  const { course, connection, uncovered, services } = state;
   // An exercise whose start was killed leaves the lab concealed, but is not active.
   const concealed = live.concealed && !course?.passed && (!uncovered || Boolean(course?.active));
-  const { code, tone, text: headline } = summaryOf(live, { connected: connection === "open", concealed });
+  const {
+    code,
+    tone,
+    text: headline,
+  } = summaryOf(live, { connected: connection === "open", concealed, services });
   // The check moves resources and fences nodes, which the learner has not caused.
   const isTested = runningOperation("course.check") && ["warn", "bad"].includes(tone);
   const text = isTested ? t("Your work is being tested. {state}", { state: headline }) : headline;

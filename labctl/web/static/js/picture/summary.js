@@ -16,15 +16,27 @@ const TONES = {
 
 const said = (code, tone, text) => ({ code, tone, text });
 
-/** connected: whether `live` is current.  concealed: the learner has to find out the state. */
-export function summaryOf(live, { connected = true, concealed = false } = {}) {
+/**
+ * connected: whether `live` is current.  concealed: the learner has to find out the state.
+ * services: who has answered the services that the lab's tabs show, by URL.
+ */
+export function summaryOf(live, { connected = true, concealed = false, services = {} } = {}) {
   if (connected && REBUILDING.test(live.busy?.command))
     return said("busy", "info", t("The lab is being changed. Nodes may stop and start."));
   if (connected && live.problem) return said("problem", "bad", live.problem);
   if (!connected || live.connecting) return said("connecting", "info", t("Connecting to the lab…"));
   if (concealed)
     return said("concealed", "neutral", t("In this exercise, you find out the cluster's state yourself."));
-  if (live.diagnosis.length) return ofProblem(live.diagnosis[0]);
+  const [worst] = live.diagnosis;
+  // The cluster's problems explain a service's errors, unless they are over.
+  if (worst && worst.urgency !== "past") return ofProblem(worst);
+  for (const [url, { periods, is_current: isCurrent }] of Object.entries(services)) {
+    const { status } = (isCurrent && periods.at(-1)) || { status: 200 };
+    if (!status) return said("service", "bad", t("{url} does not answer.", { url }));
+    if (status >= 400)
+      return said("service", "warn", t("{url} answers with HTTP {status}.", { url, status }));
+  }
+  if (worst) return ofProblem(worst);
   if (!live.has_cluster) return said("running", "good", t("All nodes are running."));
   if (!live.clusters.length || live.clusters.some((cluster) => !cluster.sides.length))
     return said("none", "neutral", t("The nodes are running, but they do not form a cluster yet."));

@@ -2,7 +2,7 @@
 import { bytes, t } from "../state/language.js";
 import { Notice } from "../ui/controls.js";
 import { html, useEffect, useLayoutEffect, useRef, useState } from "../ui/html.js";
-import { loadFile, open } from "./client.js";
+import { loadFile, open } from "./browser.js";
 
 const MAX_BODY_BYTES = 2 * 1024 * 1024; // as in api/watching/services.py
 const DISPLAYED_TYPES = /^(text\/|image\/|$)|json|xml|javascript/i;

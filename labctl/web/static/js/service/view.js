@@ -1,17 +1,21 @@
 // The learner's own web service: its page, and which node answers.
 import { SERVICE_URL } from "../actions/drill.js";
-import { t, timeOfDay } from "../state/language.js";
+import { seconds, t, timeOfDay } from "../state/language.js";
 import { useQuery } from "../state/query.js";
 import { ofLab } from "../state/server.js";
 import { labRuns, state } from "../state/store.js";
 import { showView } from "../state/views.js";
 import { Button, IconButton, Loading, Notice, Section } from "../ui/controls.js";
-import { html, useEffect, useState } from "../ui/html.js";
+import { html, useEffect, useRef, useState } from "../ui/html.js";
 import { Icon } from "../ui/icons.js";
 import { Panel } from "../ui/panel.js";
 import { Problem } from "../ui/problem.js";
-import { client, goBack, noteSeen, open, parsedUrl, setRepeat } from "./client.js";
+import { browser, goBack, open, parsedUrl, reload, setRepeat } from "./browser.js";
 import { ServiceContent } from "./content.js";
+import { historyOf, useRequests } from "./history.js";
+
+const UNSEEN_SECONDS = 600; // the requests continue in other views, where the user injects the fault
+const REPEATABLE = /^http:[!-~]{1,3995}$/; // the socket refuses what is no Url of web/protocol.py
 
 const failures = () => ({
   refused: t("A node has this address, but nothing listens on the port."),
@@ -25,17 +29,18 @@ const failures = () => ({
 const isConcealed = () => state.live.concealed && !state.course?.passed && !state.uncovered;
 
 export function ServiceView() {
-  const visitor = client();
+  const visitor = browser();
   const resources = state.live.clusters.flatMap((cluster) => cluster.sides[0]?.resources ?? []);
   const revision = resources.map(({ id, group, clone, nodes }) => [id, group, clone, nodes]);
   const offered = labRuns() && !isConcealed();
   const query = useQuery(offered ? ofLab("service") : null, { revision });
   const services = query.data?.services ?? [];
-  useEffect(() => {
-    noteSeen();
-    const timer = setInterval(noteSeen, 500);
-    return () => clearInterval(timer);
-  }, []);
+  const isRepeated = visitor.repeat && REPEATABLE.test(visitor.url);
+  useRequests("view", isRepeated ? visitor.url : null, UNSEEN_SECONDS);
+  const { periods, latest, problem } = historyOf(visitor.url);
+  useReload(isRepeated && latest);
+  // Without repeated requests, only the page's own request tells what the service answers.
+  const answer = isRepeated ? latest : visitor.failure ? {} : visitor.page?.answer;
   useEffect(() => {
     if (!visitor.url && services.length === 1) open(services[0].url);
   }, [services.length]);
@@ -60,18 +65,36 @@ export function ServiceView() {
       `}
       ${visitor.url
         ? html`
-            <${Outcome} visitor=${visitor} />
+            <${Outcome}
+              visitor=${visitor}
+              answer=${answer}
+              problem=${visitor.problem ?? (isRepeated && problem)}
+            />
           `
         : html`
             <${Introduction} query=${offered && query} />
           `}
-      <${ServiceContent} page=${visitor.page} visit=${visitor.visit} hidden=${!visitor.answer?.status} />
-      ${visitor.periods.length > 0 &&
+      <${ServiceContent}
+        page=${visitor.page}
+        visit=${visitor.visit}
+        hidden=${Boolean(visitor.problem) || (answer ? !answer.status : !visitor.page)}
+      />
+      ${periods.length > 0 &&
       html`
-        <${Periods} periods=${visitor.periods} />
+        <${Periods} periods=${periods.toReversed()} />
       `}
     <//>
   `;
+}
+
+/** Reloads the content for each second of the period, one request at a time unless the answer has changed. */
+function useReload(period) {
+  const pendingFor = useRef(null);
+  useEffect(() => {
+    if (!period || document.hidden || pendingFor.current === period.begin) return;
+    pendingFor.current = period.begin;
+    reload().then(() => pendingFor.current === period.begin && (pendingFor.current = null));
+  }, [period?.begin, Math.floor(period?.end)]);
 }
 
 function Introduction({ query }) {
@@ -133,7 +156,7 @@ const toneOf = ({ status, twice }) =>
   !status || (twice && !isConcealed()) ? "bad" : status < 400 ? "good" : "warn";
 const nodeOf = ({ node }) => (isConcealed() ? null : node);
 
-function Outcome({ visitor: { answer, problem, repeat } }) {
+function Outcome({ visitor: { failure, repeat }, answer, problem }) {
   if (problem)
     return html`
       <${Problem} problem=${problem} />
@@ -148,22 +171,22 @@ function Outcome({ visitor: { answer, problem, repeat } }) {
     <${Notice}
       tone=${repeat ? toneOf(answer) : "neutral"}
       role="status"
-      data-answer=${answer.failure ?? answer.status}
+      data-answer=${answer.status ?? failure ?? "none"}
       data-by=${node}
     >
       <p>
-        <b>${answer.failure ? t("No answer") : headline}</b>
+        <b>${answer.status ? headline : t("No answer")}</b>
         ${answer.status && ` · HTTP ${answer.status}`}${!repeat && ` · ${t("at the last request")}`}
       </p>
-      ${answer.failure &&
+      ${!answer.status &&
+      failure &&
       html`
-        <p>${failures()[answer.failure]}</p>
+        <p>${failures()[failure]}</p>
       `}
     <//>
   `;
 }
 
-/** Their lengths are only as exact as one request a second allows. */
 function Periods({ periods }) {
   const icons = { good: "done", warn: "alert", bad: "failed" };
   const titleOf = (period) =>
@@ -181,9 +204,9 @@ function Periods({ periods }) {
           (period) => html`
             <li class="row" data-period=${period.status ? (nodeOf(period) ?? "unknown") : "none"}>
               <${Icon} name=${icons[toneOf(period)]} tone=${toneOf(period)} />
-              <span class="muted">${timeOfDay(period.from)}</span>
+              <span class="muted">${timeOfDay(period.begin)}</span>
               <b class="grow">${period.status ? titleOf(period) : t("No answer")}</b>
-              ${t("about {seconds} s", { seconds: Math.max(1, Math.round(period.to - period.from)) })}
+              <span data-seconds>${seconds(period.end - period.begin)}</span>
             </li>
           `,
         )}

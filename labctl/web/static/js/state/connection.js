@@ -53,12 +53,21 @@ export function openLab(name) {
 
 export function setLanguage(code) {
   prefer({ language: code });
-  sendLanguage();
+  send({ type: "language", language: language() });
 }
 
-function sendLanguage() {
-  if (socket?.readyState === WebSocket.OPEN)
-    socket.send(JSON.stringify({ type: "language", language: language() }));
+/** url: null if this place of the page no longer shows a service. */
+export function showService(place, url) {
+  if ((state.shownServices[place] ?? null) === url) return;
+  state.shownServices[place] = url;
+  sendServices();
+}
+
+const sendServices = () =>
+  send({ type: "services", urls: Object.values(state.shownServices).filter(Boolean) });
+
+function send(message) {
+  if (socket?.readyState === WebSocket.OPEN) socket.send(JSON.stringify(message));
 }
 
 function receive(message) {
@@ -79,6 +88,8 @@ function receive(message) {
       return update({ student: message });
     case "terminals":
       return update({ terminals: message.terminals });
+    case "services":
+      return update({ services: message.services });
     case "visitors":
       return update({ visitors: message.count });
     case "operation":
@@ -98,7 +109,8 @@ function greeted({ now, server }) {
   }
   // The last state is from before the connection was lost.
   if (state.live) update({ live: { ...state.live, connecting: true } });
-  update({ connection: "open", server, clockOffset: now - Date.now() / 1000 });
+  update({ connection: "open", server, clockOffset: now - Date.now() / 1000, services: {} });
+  sendServices();
 }
 
 /** A new attempt is shown, also if the teacher or the command line has started it. */

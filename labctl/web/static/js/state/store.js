@@ -9,6 +9,8 @@ export const labDefaults = () => ({
   exam: null,
   examProblem: null,
   terminals: [],
+  services: {}, // by URL: who has answered (service/history.js)
+  shownServices: {}, // the URLs that this tab has the server ask, by the place that shows them
   operations: new Map(),
   removed: false, // the lab has existed since the page was opened
   visitors: 0, // in a class, 1 while the teacher is in the lab

@@ -50,9 +50,10 @@ class DrillPlot:
         self.width, self.right, self._result = width, width - RIGHT, result
         self._zero = result.faults[0].began
         self._interval = result.requests.interval if result.requests else 1
-        self._counts: dict[str, Sequence[int]] = {
-            kind: counts for kind in RESULTS if any(counts := getattr(result.requests, kind, ()))
-        }
+        counts: dict[str, list[int]] = {kind: getattr(result.requests, kind, []) for kind in RESULTS}
+        if any(counts["acknowledged"][-1:]):  # the client was stopped while it waited for these
+            counts["pending"] = [*counts["pending"][:-1], 0]
+        self._counts = {kind: numbers for kind, numbers in counts.items() if any(numbers)}
         self._stacks = list(zip(*self._counts.values(), strict=True))
         ends = [outage.began + outage.seconds for outage in result.outages]
         for fault in result.faults:

@@ -73,7 +73,7 @@ def seconds(value: float, *, at_least: bool = False) -> str:
 
 def gap_name(result: DrillResult) -> Text:
     """Only a client can see an outage."""
-    return Text("outage") if result.requests else Text("not running")
+    return Text("outage") if result.requests else Text("downtime")
 
 
 def event_names(faults: Sequence[DrillFault]) -> dict[str, Text]:
@@ -106,7 +106,7 @@ def _summary(result: DrillResult) -> str:
     longest = seconds(max(outage.seconds for outage in result.outages))
     if result.requests:
         return Text("Longest outage: {time}", time=longest)
-    return Text("Longest time in which no node ran the service: {time}", time=longest)
+    return Text("Longest downtime: {time}", time=longest)
 
 
 def _without_repetitions(failed: Sequence[Check]) -> list[Check]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import queue
+import time
 from urllib.parse import unquote
 
 import pytest
@@ -13,7 +14,7 @@ from labctl.api.common.handle import operation
 from labctl.api.trials.drill_result import FaultMeasured
 from tests.rig import drill_outcomes as drills
 from tests.rig.page import HANGUL, MARKUP, SECONDS, new_tab
-from tests.rig.staged_lab import staged_lab
+from tests.rig.staged_lab import shop_on, staged_lab
 
 pytestmark = pytest.mark.minutes(1)
 
@@ -74,6 +75,14 @@ def test_a_failed_drill_begins_with_its_cause(staged, outcomes, tab):
     expect(cause).to_be_in_viewport(ratio=1)
     assert tab.see(view="drill").inner_text().count(MARKUP) == 1
     tab.assert_no_markup()
+
+
+def test_a_restore_clears_the_result(staged, outcomes, tab):
+    outcomes.put(drills.failed_start())
+    staged.client.start("drill", name="failover")
+    tab.see(verdict="bad")
+    staged.show(shop_on("node1").model_copy(update={"replaced_at": time.time()}))
+    expect(tab.find(verdict=True)).to_have_count(0)
 
 
 def test_a_cancelled_drill_says_so_and_the_form_keeps_its_values_after_a_reload(staged, outcomes, tab):

@@ -93,6 +93,11 @@ def test_the_plot_tells_the_results_apart():
     assert {kind: kinds.count(kind) for kind in expected} == expected
 
 
+def test_a_request_that_the_drills_end_has_cut_short_is_not_drawn():
+    history = requests(("acknowledged", 50.5), ("pending", 0.1))
+    assert plot_of(replace(PASSED, history=history)).find("*[@class='pending']") is None
+
+
 def test_the_fault_and_its_outage_begin_at_the_zero_of_the_axis():
     plot = plot_of(PASSED)
     zero = next(text.get("x") for text in plot.findall("{*}text") if text.text == "0")

@@ -130,7 +130,7 @@ const listed = (phases) =>
 /** A row for each kind of step, and their sum. origin: the phases' time at which the axis begins. */
 function Chart({ phases, origin, outage, label, isOpen, width }) {
   const rows = byKind(phases);
-  const scale = timeScale((phases.at(-1)?.until ?? origin) - origin, 60, width - 54);
+  const scale = timeScale((phases.at(-1)?.until ?? origin) - origin, 68, width - 54);
   const bottom = (rows.length + (outage === null ? 0 : 1)) * ROW + 2;
   const bar = (start, end) => ({
     x: scale.x(start),

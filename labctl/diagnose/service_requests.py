@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence, Set
+from collections.abc import Mapping, Sequence, Set
 from ipaddress import ip_address
-from typing import Final, NamedTuple
+from typing import Final
 
 from labctl.diagnose.checks.listening import PORTS_OF_THE_NODE, agents_running_on, programs_of
 from labctl.diagnose.checks.roster import Roster
@@ -27,15 +27,9 @@ SCHEME_OF_PROGRAM: Final = {
 }
 
 
-class DerivedRequest(NamedTuple):
-    """resources: the primitives, groups and clones that run with its address."""
-
-    url: str
-    resources: frozenset[str]
-
-
-def derived_requests(roster: Roster, facts: Facts) -> Iterator[DerivedRequest]:
-    """Yield one request for each service address in the lab's networks at which its server listens."""
+def derived_requests(roster: Roster, facts: Facts) -> dict[str, str]:
+    """Return a URL for each primitive, group and clone whose server listens on its address in the lab."""
+    urls: dict[str, str] = {}
     for machine in roster.machines:
         node = facts.get(machine)
         if not isinstance(node, NodeFacts) or node.cluster is None:
@@ -51,7 +45,8 @@ def derived_requests(roster: Roster, facts: Facts) -> Iterator[DerivedRequest]:
                 continue
             if sockets := _sockets_of(address, node.listeners, agents, elsewhere):
                 best = min(sockets, key=lambda socket: (SCHEMES.index(_scheme(socket)), socket.port))
-                yield DerivedRequest(_url(address.ip, best), address.names)
+                urls = dict.fromkeys(address.names, _url(address.ip, best)) | urls
+    return urls
 
 
 def _sockets_of(

@@ -29,7 +29,6 @@ from labctl.base.text import Text
 from labctl.diagnose.service_requests import derived_requests
 from labctl.lab import lock
 from labctl.labfile.twin.limits import limits
-from labctl.nodes.facts import Facts
 from labctl.pacemaker.cib.configuration import read_configuration
 from labctl.trials.drills import plan, preflight, service
 from labctl.trials.drills.actions import ClusterActions
@@ -74,7 +73,9 @@ def run_drill(lab: LabHandle, name: DrillName, **options: Unpack[DrillOptions]) 
         # The members are looked up again, because claim() may have cleaned up after an interrupted drill.
         members = Members(engine, resolved.lab, settings.client)
         if settings.resource and not (settings.probe or settings.url or settings.write):
-            settings = replace(settings, url=_derived_url(members, facts, settings.resource))
+            settings = replace(
+                settings, url=derived_requests(members.roster, facts).get(settings.resource, "")
+            )
         # A lab with its own CIB imitates a production cluster. The warnings say which figures may differ.
         twin_cib = read_configuration(service.configuration(members)) if resolved.lab.cib_text else None
         warnings = limits(twin_cib) if twin_cib else []
@@ -97,13 +98,6 @@ def run_drill(lab: LabHandle, name: DrillName, **options: Unpack[DrillOptions]) 
         result = result.model_copy(update={"evidence": str(saved[0])})
     drill_files.write(lab, result, verdict(outcome), options)
     return result
-
-
-def _derived_url(members: Members, facts: Facts, resource: str) -> str:
-    """Return how to ask the service of a primitive, group or clone; "" if nothing listens on its address."""
-    return next(
-        (url for url, resources in derived_requests(members.roster, facts) if resource in resources), ""
-    )
 
 
 def _save_evidence(lab: LabHandle, name: str, options: DrillOptions) -> list[Path]:

@@ -24,6 +24,7 @@ from labctl.base.text import Text
 from labctl.bubble import forward
 from labctl.bubble.start import Bubble
 from labctl.diagnose.checks.roster import rosters
+from labctl.diagnose.service_requests import derived_requests
 from labctl.host import processes
 from labctl.lab.examine import examine_resources
 from labctl.lab.resolved import ResolvedLab
@@ -52,6 +53,7 @@ class ServiceAddress(Result):
 
 class ServiceAddresses(Result):
     services: list[ServiceAddress]
+    requests: dict[str, str] = Field(description="By primitive, group and clone: the URL that a drill asks.")
 
 
 class ServiceAnswer(Result):
@@ -73,13 +75,15 @@ def addresses(lab: LabHandle) -> ServiceAddresses:
     with lab.engine() as engine:
         facts = examine_resources(engine, resolved, since=0).facts
     services = []
+    requests: dict[str, str] = {}
     for roster in rosters(resolved.lab, facts):
+        requests |= derived_requests(roster, facts)
         reference_facts = facts.get(roster.reference or "")
         if isinstance(reference_facts, NodeFacts) and (
             configuration := read_configuration(reference_facts.whole_cib)
         ):
             services += addresses_in(configuration, resolved.lab)
-    return ServiceAddresses(services=services)
+    return ServiceAddresses(services=services, requests=requests)
 
 
 def addresses_in(configuration: CibConfiguration, lab: LabSpec) -> list[ServiceAddress]:

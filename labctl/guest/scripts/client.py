@@ -7,7 +7,7 @@ run COMMAND...             runs the command for each number, which it gets as $N
 pipe COMMAND...            passes the numbers to one command, which prints each that the service has confirmed
 udp ADDRESS PORT           sends the numbers to a drill's built-in service (drill_log.py)
 post URL                   sends the numbers to the lessons' shop (shop.py)
-ask URL EXPECTED SITE...   asks a server without writing; see Inquiry
+ask URL EXPECTED SITE...   asks a server without writing; see ServerInquiry
 visit URL EXPECTED SITE... as ask, but less often, and names the MAC address that has answered
 
 Except in the mode `pipe`, a request that hangs does not delay the next one.
@@ -241,7 +241,7 @@ def post(factor: float, first: int, url: str) -> None:
     in_threads(ticks(first, ORDER_SECONDS * factor), order)
 
 
-class Inquiry:
+class ServerInquiry:
     """Asks a server whether it works, without a login: by HTTP(S), as a database's client, or by connecting.
 
     expected: "same" if the first answer that is no server error is the right one, or "ok" for any HTTP status
@@ -345,7 +345,9 @@ PORTS = {"http": 80, "https": 443, "postgresql": 5432, "mysql": 3306}
 
 
 def ask(factor: float, first: int, url: str, expected: str, *sites: str) -> None:
-    in_threads(ticks(first, REQUEST_SECONDS * factor), Inquiry(url, expected, sites, LIMIT_SECONDS * factor))
+    in_threads(
+        ticks(first, REQUEST_SECONDS * factor), ServerInquiry(url, expected, sites, LIMIT_SECONDS * factor)
+    )
 
 
 class Visit(Inquiry):

@@ -358,7 +358,7 @@ def test_a_drill_requests_the_learners_own_service(lab, server, tab):
     tab.page.fill("[name=url]", "http://192.168.90.210:8000/")
     tab.press("drill")
     with tab.page.expect_response(re.compile("/operations")) as started:
-        tab.agree("drill failover", "curl")
+        tab.agree("drill failover", "--probe http://192.168.90.210:8000/")
     operation = started.value.json()["id"]
     with server.events() as events:
         tab.see(busy=True)

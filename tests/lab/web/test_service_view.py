@@ -35,6 +35,7 @@ from tests.rig.web import page_without_lab, served
 
 pytestmark = pytest.mark.minutes(2)
 
+DERIVED = "postgresql://192.168.90.210:5432"
 HOME = f"http://{VIP}/"
 MEMBERS = states.names(4)
 GROUP = [states.resource(name, "node1", group="shop") for name in ("vip", "web")]
@@ -54,7 +55,9 @@ def network():
 
     with ServiceNetwork() as made, pytest.MonkeyPatch.context() as patch:
         made.start(lab)
-        offered = services.ServiceAddresses(services=[services.ServiceAddress(url=HOME, resource="shop")])
+        offered = services.ServiceAddresses(
+            services=[services.ServiceAddress(url=HOME, resource="shop")], requests={"shop": DERIVED}
+        )
         patch.setattr(LabHandle, "require_running", bubble)
         patch.setattr(LabHandle, "resolved", lambda _: SimpleNamespace(lab=lab, timeout_factor=1.0))
         patch.setattr(services, "addresses", lambda _: offered)
@@ -303,6 +306,13 @@ def test_the_drill_gets_the_address(own_page, tab):
     tab.press("drill-service")
     expect(tab.page.locator("[name=resource]")).to_have_value("shop")
     expect(tab.page.locator("[name=url]")).to_have_value(HOME)
+
+
+def test_the_drills_form_fills_in_the_derived_request(own_page, tab):
+    show(tab, own_page)
+    tab.go("drill")
+    tab.page.select_option("[name=resource]", "shop")
+    expect(tab.page.locator("[name=url]")).to_have_value(DERIVED)
 
 
 def test_an_exercise_that_conceals_the_cluster_also_conceals_the_node(own_page, tab):

@@ -34,7 +34,7 @@ def derived(agent, *sockets, also_elsewhere=False, other_service=False):
         name: replace(node, listeners=listeners if name == "node1" or also_elsewhere else ())
         for name, node in edited(edit).items()
     }
-    return list(derived_requests(rosters(load_lab("spike", environment={}), facts)[0], facts))
+    return derived_requests(rosters(load_lab("spike", environment={}), facts)[0], facts)
 
 
 @pytest.mark.parametrize(
@@ -57,7 +57,7 @@ def derived(agent, *sockets, also_elsewhere=False, other_service=False):
     ],
 )
 def test_the_request_fits_the_server(agent, sockets, url):
-    assert derived(agent, *sockets) == [(url, {"site", "vip", "server"})]
+    assert derived(agent, *sockets) == dict.fromkeys(("site", "vip", "server"), url)
 
 
 @pytest.mark.parametrize(
@@ -71,4 +71,4 @@ def test_the_request_fits_the_server(agent, sockets, url):
     ids=["runs on every node", "may be another service's", "random port", "another address"],
 )
 def test_a_socket_that_may_not_belong_to_the_service_is_not_asked(socket, design):
-    assert derived("ocf:pacemaker:Dummy", socket, **design) == []
+    assert derived("ocf:pacemaker:Dummy", socket, **design) == {}

@@ -114,7 +114,7 @@ function Faults({ headings, rows }) {
 function messageOf({ id, status, message }) {
   if (status !== "skipped" || !message.includes("--")) return message;
   return id === "drill.answers"
-    ? t("No client used the service, because no web address was given.")
+    ? t("Only Pacemaker's view was tested, because there was no request to send.")
     : t("Only the built-in test service is checked for lost writes.");
 }
 

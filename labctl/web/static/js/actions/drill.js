@@ -1,6 +1,8 @@
 // Starting a drill, and its result.
 import { t, timeOfDay } from "../state/language.js";
 import { lastOperation } from "../state/operations.js";
+import { useQuery } from "../state/query.js";
+import { ofLab } from "../state/server.js";
 import { labRuns, state, update } from "../state/store.js";
 import { Button, Field, Notice } from "../ui/controls.js";
 import { html, useEffect, useState } from "../ui/html.js";
@@ -11,7 +13,7 @@ import { DrillResult, remark } from "./drill-result.js";
 import { Progress } from "./progress.js";
 
 // As ServiceUrl in web/actions.py.
-export const SERVICE_URL = String.raw`http://[0-9.]+(:[0-9]{1,5})?(/[\w.\/~%?=&\-]*)?`;
+export const SERVICE_URL = String.raw`[a-z]+://[0-9.]+(:[0-9]{1,5})?(/[\w.\/~%?=&\-]*)?`;
 
 const drills = () => ({
   failover: t("Powers off the node that runs the service."),
@@ -53,16 +55,20 @@ function services() {
 
 /** last: the previous drill, whose values the form offers again. */
 function DrillForm({ last }) {
-  const defaults = { name: "failover", resource: "", url: "", faults: "5", minutes: "5" };
+  const defaults = { name: "failover", resource: "", url: null, faults: "5", minutes: "5" };
   const [edits, setEdits] = useState(state.drillTarget);
   useEffect(() => update({ drillTarget: null }), []);
   const previous = Object.entries(last?.request ?? {}).filter(([, value]) => value !== null);
-  const form = { ...defaults, ...Object.fromEntries(previous), ...edits };
+  const given = { ...defaults, ...Object.fromEntries(previous), ...edits };
+  const resource = services().includes(given.resource) ? given.resource : "";
+  const { data } = useQuery(resource ? ofLab("service") : null, { revision: resource });
+  const form = { ...given, url: given.url ?? data?.requests[resource] ?? "" };
   const bound = (name) => ({
     name,
     value: form[name],
-    onInput: (event) => setEdits({ ...form, [name]: event.target.value }),
+    onInput: (event) => setEdits({ ...given, [name]: event.target.value }),
   });
+  const choose = (event) => setEdits({ ...given, resource: event.target.value, url: null });
   const amount = (name, label, values) => html`
     <${Field} label=${label}>
       <select ...${bound(name)}>
@@ -74,7 +80,6 @@ function DrillForm({ last }) {
       </select>
     <//>
   `;
-  const resource = services().includes(form.resource) ? form.resource : "";
   const action = {
     action: "drill",
     name: form.name,
@@ -110,7 +115,7 @@ function DrillForm({ last }) {
       </fieldset>
       <div class="row">
         <${Field} label=${t("Service")}>
-          <select ...${bound("resource")} value=${resource}>
+          <select name="resource" value=${resource} onInput=${choose}>
             <option value="">${t("Built-in test service")}</option>
             ${services().map(
               (name) => html`
@@ -125,19 +130,15 @@ function DrillForm({ last }) {
       ${resource &&
       html`
         <div class="stack">
-          <${Field} label=${t("Its web address")}>
-            <input
-              type="text"
-              ...${bound("url")}
-              pattern=${SERVICE_URL}
-              maxlength="200"
-              placeholder="http://192.168.90.210/"
-            />
+          <${Field} label=${t("Request")}>
+            <input type="text" ...${bound("url")} pattern=${SERVICE_URL} maxlength="200" />
           <//>
           <p class="small muted">
-            ${t(
-              "A client requests it during the drill. Without an address, the drill measures only how long the cluster does not run the resource.",
-            )}
+            ${form.url || !data || data.requests[resource]
+              ? t("A client repeats this request during the drill.")
+              : t(
+                  "No server listens on an address of this service. Without a request, the drill tests only Pacemaker's view.",
+                )}
           </p>
         </div>
       `}

@@ -350,7 +350,7 @@ def ask(factor: float, first: int, url: str, expected: str, *sites: str) -> None
     )
 
 
-class Visit(Inquiry):
+class Visit(ServerInquiry):
     """A service's IP address moves between nodes, so only the MAC address tells which one has answered."""
 
     def _described(self, status: int) -> str:

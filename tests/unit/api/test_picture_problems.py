@@ -6,7 +6,7 @@ from labctl.api.common.cluster_events import ClusterEvent
 from labctl.api.watching.cluster_picture import FenceAction
 from labctl.cli.output.status_text import print_events
 from labctl.lab.status_result import FailedAction
-from tests.rig.page_states import cluster, lab, names, resource, side, two_sites
+from tests.rig.page_states import cluster, lab, names, resource, side, tie, two_sites
 
 NODES = names(3)
 OLD = FailedAction(resource="web", task="monitor", node="node1", reason="not running")
@@ -61,3 +61,20 @@ def test_the_events_of_a_fencing_loop_are_told_once(capsys):
     )
     printed = capsys.readouterr().out
     assert (printed.count("fenced"), printed.count("30 times"), printed.count("web started")) == (1, 2, 1)
+
+
+@pytest.mark.parametrize(
+    ("down", "code"),
+    [
+        ([("node2", "node1"), ("node3", "node1")], "silent"),  # node1's last report is from before its end
+        ([("node2", "node1"), ("node1", "node2")], "link"),
+    ],
+)
+def test_a_link_is_blamed_only_if_both_ends_report_it(down, code):
+    state = lab(cluster("lab", NODES, side(NODES, []), down=down))
+    assert [problem.code for problem in state.diagnosis] == [code]
+
+
+def test_a_split_without_any_quorum_says_so():
+    headline = tie().diagnosis[0]
+    assert (headline.code, "quorum" in headline.message) == ("split", True)

@@ -15,6 +15,10 @@ within -gt "$before" ||
   problem "$node is not red after $limit s with 14 MB free" "남은 공간이 14 MB인데 $limit초가 지나도 $node 노드가 red가 아닙니다"
 progress "freeing space on $node" "$node 노드의 공간 확보 중"
 truncate --size=-4M $filler
-within -le "$before" ||
+if ! within -le "$before"; then
+  # Until the next measurement, all nodes would stay red, and all services stopped.
+  rm $filler
+  within -le "$before"
   problem "$node is still red after $limit s with 18 MB free" "남은 공간이 18 MB인데 $limit초가 지나도 $node 노드가 red입니다"
+fi
 rm $filler

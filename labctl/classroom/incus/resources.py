@@ -60,9 +60,9 @@ def require_capacity(
     has_copy = len(members) > 1 and instances.settings.copy_minutes > 0
     instance_bytes = lab_bytes + (0 if shares_image_blocks else image_bytes)
     copy_bytes = lab_bytes + image_bytes if has_copy else 0
-    capacity.require_disk(
-        new, instance_bytes + copy_bytes, [usage["total"] - usage["used"] for usage in disk]
-    )
+    # An empty pool has no key "used" (ResourcesStoragePoolSpace in Incus's shared/api/resource.go).
+    free_bytes = [usage["total"] - usage.get("used", 0) for usage in disk]
+    capacity.require_disk(new, instance_bytes + copy_bytes, free_bytes)
 
 
 def cpus(instances: Instances, members: Sequence[str]) -> int:

@@ -9,7 +9,7 @@ import pytest
 from labctl.base.context import Context
 from labctl.base.errors import HostLacks
 from labctl.base.run import run
-from labctl.classroom.incus import image
+from labctl.classroom.incus import image, resources
 from labctl.classroom.incus.client import Incus
 from labctl.classroom.incus.instances import Instances
 from labctl.classroom.record import IncusSettings
@@ -22,6 +22,8 @@ case $* in
     *" create "*) cat >"$0.created" ;;
     *:/1.0) echo '{"auth": "trusted"}' ;;
     */profiles/*) echo '{"devices": {"system": {"path": "/", "pool": "tank"}}}' ;;
+    */1.0/resources*) echo '{"memory": {"total": 68719476736, "used": 1}}' ;;
+    */tank/resources*) echo '{"space": {"total": 107374182400}}' ;;
     */storage-pools/tank*) [ -n "$DRIVER" ] && echo "{\\"driver\\": \\"$DRIVER\\"}" ;;
     */state*) echo '{"status": "Running", "processes": -1}' ;;
     *"-- true") [ -e "$0.agent" ] || { : >"$0.agent"; exit 1; } ;;
@@ -48,6 +50,14 @@ def test_a_root_disk_on_btrfs_gets_twice_its_size_for_rewritten_blocks(
     created = (tmp_path / "incus.calls").read_text().splitlines()[-1].split()
     assert "system,size=20GiB" in created
     assert ("system,size.state=40GiB" in created) == reserved
+
+
+def test_an_empty_pool_is_all_free(instances, monkeypatch):
+    monkeypatch.setenv("DRIVER", "lvm")
+    monkeypatch.setattr(resources.capacity, "nodes", lambda _: 4)
+    resources.require_capacity(instances, RECORD, ["none"], starting=1, new=30)
+    with pytest.raises(HostLacks, match="disk"):
+        resources.require_capacity(instances, RECORD, ["none"], starting=1, new=300)
 
 
 def test_a_machine_needs_no_signed_boot_loader(instances, tmp_path):

@@ -35,6 +35,7 @@ FULL = re.compile(r"no space left|quota exceeded|out of space|reached maximum", 
 # (EventListenerWait in Incus's internal/server/cluster/events.go).
 NOT_FORWARDED = re.compile(r"Missing event connection|Server isn't ready yet")
 RECONNECT_SECONDS = 45.0
+EXIT_STATUS = re.compile(r"^: exit status \d+$", re.MULTILINE)  # follows the output of a QEMU that has failed
 OWNER_KEY = "user.labctl.class"
 
 State = Literal["running", "stopped", "silent"]
@@ -231,7 +232,7 @@ def _output(
         cancellation().sleep(2)
     if result.ok:
         return result.stdout
-    error_lines = result.stderr.strip().splitlines()
+    error_lines = EXIT_STATUS.sub("", result.stderr).strip().splitlines()
     last_line = error_lines[-1] if error_lines else ""
     reason = last_line.removeprefix("Error: ")[:500]
     if FULL.search(result.stderr):

@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import pytest
 
 from labctl.base.context import Context
-from labctl.base.errors import HostLacks
+from labctl.base.errors import ActionFailed, HostLacks
 from labctl.base.run import run
 from labctl.classroom.incus import image, resources
 from labctl.classroom.incus.client import Incus
@@ -25,6 +25,7 @@ case $* in
     */1.0/resources*) echo '{"memory": {"total": 68719476736, "used": 1}}' ;;
     */tank/resources*) echo '{"space": {"total": 107374182400}}' ;;
     */storage-pools/tank*) [ -n "$DRIVER" ] && echo "{\\"driver\\": \\"$DRIVER\\"}" ;;
+    */broken/state*) printf 'Error: Failed\\nqemu: no spice\\n: exit status 1\\n' >&2; exit 1 ;;
     */state*) echo '{"status": "Running", "processes": -1}' ;;
     *"-- true") [ -e "$0.agent" ] || { : >"$0.agent"; exit 1; } ;;
     *"image load"*) echo "$FAILURE" >&2; exit 1 ;;
@@ -68,6 +69,11 @@ def test_a_machine_needs_no_signed_boot_loader(instances, tmp_path):
 def test_a_machine_has_started_when_it_runs_a_command(instances, tmp_path):
     instances.start("one")
     assert (tmp_path / "incus.calls").read_text().count("exec one -- true") == 2
+
+
+def test_a_machine_that_does_not_start_is_explained_by_qemu(instances):
+    with pytest.raises(ActionFailed, match=r"^Incus reported an error: qemu: no spice\b"):
+        instances.start("broken")
 
 
 @pytest.mark.parametrize("code", [0, 65])

@@ -25,7 +25,7 @@ prepare:
     run: |
       pcs cluster cib news.xml
       pcs -f news.xml resource create news ocf:heartbeat:apache configfile={path.web_conf} \
-        statusurl={value.web_status_url} op start timeout=$((2 * {pace.grace}))s
+        statusurl={value.web_status_url} testregex=Apache.Status op start timeout=$((2 * {pace.grace}))s
       pcs -f news.xml constraint location news prefers {node2.hostname}=100
       pcs -f news.xml constraint location news avoids {node1.hostname} {node4.hostname}
       pcs cluster cib-push news.xml --config

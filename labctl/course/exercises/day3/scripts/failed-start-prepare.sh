@@ -9,7 +9,8 @@ case $1 in
   apache)
     printf '%s\n' tea rice kimchi >/mnt/products.txt
     directory={path.web_root} agent='class="ocf" provider="heartbeat" type="apache"'
-    parameters=(configfile={path.web_conf} statusurl={value.web_status_url})
+    # Newer agents prefer curl, and their default testregex then accepts an error page (heartbeat/http-mon.sh).
+    parameters=(configfile={path.web_conf} statusurl={value.web_status_url} testregex=Apache.Status)
     ;;
   mariadb)
     chown {value.mariadb_user}: /mnt

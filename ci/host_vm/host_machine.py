@@ -18,9 +18,10 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
+import incus_base
 import root_filesystem
 from folder_disk import pack_folder
-from root_filesystem import CLONE, ROOT
+from root_filesystem import CLONE, INCUS_BASE, ROOT
 
 from labctl.base import run
 from labctl.base.errors import ActionFailed, HostLacks, LabError
@@ -59,18 +60,20 @@ class HostMachine:
     """A directory that holds the machine: tree, disk.img, images.img, vms.img, key, port, pid.
 
     kernel: which of root_filesystem.KERNELS it boots.  processors: its number of CPUs.
+    slowdown: how many times slower its clock runs than this machine's (ADR 81).
     """
 
     folder: Path
     say: ProgressCallback
     kernel: str = "debian13"
     processors: int = 2
+    slowdown: int = 1
 
-    def make(self, families: Sequence[str] = FAMILIES, *, rebuild: bool = False) -> None:
+    def make(self, families: Sequence[str] = FAMILIES, *, rebuild: bool = False, incus: bool = False) -> None:
         """Build the disks: the system with this clone, the node images, and the base disk of Debian's VMs.
 
         Ends a running machine, whose disks these are. rebuild: use nothing of an earlier build.
-        Raises LabError.
+        incus: add the base image of Incus's instances. Raises LabError.
         """
         for program, package in PROGRAMS.items():
             if shutil.which(program) is None:
@@ -78,6 +81,9 @@ class HostMachine:
         self.folder.mkdir(mode=0o700, parents=True, exist_ok=True)
         self.stop()
         tree = root_filesystem.make(self.folder, self.say, rebuild=rebuild)
+        instance_base = Path(f"{tree}{INCUS_BASE}")
+        if incus and not (instance_base / incus_base.METADATA).exists():
+            incus_base.make(instance_base, self.say)
         self.say("packing the system")
         pack_folder(tree, self.folder / "disk.img", spare_mib=SYSTEM_SPARE_MIB, label="root")
         os.environ["LABCTL_FAMILY_PATH"] = str(ROOT / "tests/families")
@@ -135,11 +141,11 @@ class HostMachine:
              "-daemonize", "-pidfile", self.folder / "pid", "-serial", f"file:{console}",
              "-monitor", f"unix:{self.folder}/monitor,server,nowait",
              "-kernel", kernel, "-initrd", initramfs,
-             "-append", f"{KERNEL_ARGUMENTS} {tsc.kernel_arguments()} {SELINUX_ARGUMENTS if selinux else ''}",
+             "-append", f"{KERNEL_ARGUMENTS} {self._tsc_rate()} {SELINUX_ARGUMENTS if selinux else ''}",
              *drives,
              "-netdev", f"user,id=n,restrict=on,hostfwd=tcp:127.0.0.1:{port}-:22",
              "-device", "virtio-net-pci,netdev=n,romfile=", "-device", "virtio-rng-pci"],
-            timeout=60)
+            timeout=60 * self.slowdown, env={"FAKETIME": f"+0 x{1 / self.slowdown}"})
         # fmt: on
         wait_until(
             "the machine's ssh",
@@ -158,10 +164,16 @@ class HostMachine:
         """
         usr = self.folder / "tree/usr"
         libraries = usr / "lib/x86_64-linux-gnu"
+        slowed_clock = ["--preload", f"{libraries}/faketime/libfaketimeMT.so.1"] if self.slowdown > 1 else []
         # fmt: off
-        return [libraries / "ld-linux-x86-64.so.2", "--library-path", libraries,
+        return [libraries / "ld-linux-x86-64.so.2", "--library-path", libraries, *slowed_clock,
                 usr / "bin/qemu-system-x86_64", "-L", usr / "share/qemu", "-L", usr / "share/seabios"]
         # fmt: on
+
+    def _tsc_rate(self) -> str:
+        """The kernel's argument. QEMU passes the TSC through, so a slower clock needs a higher rate."""
+        khz = tsc.counter_khz()
+        return f"tsc_early_khz={khz * self.slowdown}" if khz else ""
 
     def console(self) -> str:
         """The last lines of the serial console."""

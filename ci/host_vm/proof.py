@@ -22,6 +22,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parent))
 import proof_faults
 import proof_fencing
 import proof_hosts
+import proof_incus
 import proof_kernel
 import proof_kvm
 import proof_kvm_life
@@ -235,8 +236,8 @@ def step_kill() -> str:
 
 
 MODULES = (
-    proof_faults, proof_fencing, proof_hosts, proof_kernel, proof_kvm, proof_kvm_life, proof_limits,
-    proof_night, proof_user,
+    proof_faults, proof_fencing, proof_hosts, proof_incus, proof_kernel, proof_kvm, proof_kvm_life,
+    proof_limits, proof_night, proof_user,
 )  # fmt: skip
 STEPS: dict[str, Callable[..., str]] = {
     name.removeprefix("step_"): step
@@ -263,7 +264,9 @@ APPARMOR_PARTS = {
     "ubuntu": f"like_ubuntu host up:lio signals {FIRST_SESSION} {LIMITS}",
 }
 SELINUX_PARTS = {"fedora": f"like_fedora host up:userspace {FIRST_SESSION} {LIMITS} denials"}
-PARTS = SELINUX_PARTS if SELINUX_ENFORCE.exists() else APPARMOR_PARTS
+USUAL_PARTS = SELINUX_PARTS if SELINUX_ENFORCE.exists() else APPARMOR_PARTS
+# This one needs a host VM that was made and booted for it.
+PARTS = {**USUAL_PARTS, "incus": "incus_host class_up class_page class_down"}
 
 
 def _keep_logs(step: str) -> str:
@@ -276,7 +279,7 @@ def _keep_logs(step: str) -> str:
 
 
 def main() -> int:
-    wanted = [name for word in sys.argv[1:] or PARTS for name in PARTS.get(word, word).split()]
+    wanted = [name for word in sys.argv[1:] or USUAL_PARTS for name in PARTS.get(word, word).split()]
     if unknown := [name for name in wanted if name.split(":")[0] not in STEPS]:
         print(f"unknown: {' '.join(unknown)}; there are: {' '.join([*PARTS, *STEPS])}", file=sys.stderr)
         return 2

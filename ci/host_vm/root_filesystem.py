@@ -22,10 +22,14 @@ USER, UID = "student", 1000
 CLONE = f"/home/{USER}/labctl"
 IMAGES = "/var/lib/labctl/images/storage"
 VM_DISKS = "/var/lib/labctl/vm/debian"
+INCUS_BASE = "/var/lib/incus-base"  # the files of incus_base.py
 BUILD_SECONDS = 1800.0
 # Installed but off, until the set-up of a part needs them (proof_hosts.py).
 LATER_PROFILES = ("usr.sbin.chronyd", "usr.bin.tcpdump")
-LATER_UNITS = "auditd chrony containerd docker docker.socket firewalld systemd-resolved ufw"
+LATER_UNITS = (
+    "auditd chrony containerd docker docker.socket firewalld systemd-resolved ufw"
+    " incus.socket incus-startup incus-user.socket lxcfs"
+)
 # The label that these files have on a user's host. Without SELinux, mount(8) drops the option.
 LABEL = "defcontext=system_u:object_r:var_lib_t:s0"
 
@@ -76,6 +80,7 @@ for name in {" ".join(LATER_PROFILES)}; do ln -sf ../$name /etc/apparmor.d/disab
 semodule --noreload --install {CLONE}/ci/host_vm/nodes.cil
 mkdir -p {IMAGES} {VM_DISKS}
 {CLONE}/lab --version
+{CLONE}/.venv/bin/python -c "from labctl.web.server import libraries; libraries(print)"
 {CLONE}/.venv/bin/python -m compileall -q {CLONE}/labctl {CLONE}/.venv/lib
 """
 # A relabel at boot would be emulated. mke2fs keeps the labels, which are extended attributes.
@@ -89,17 +94,22 @@ def make(folder: Path, say: ProgressCallback, *, rebuild: bool) -> Path:
     _install_packages(tree, say, rebuild=rebuild)
     say("installing this clone")
     copy_clone(f"{tree}{CLONE}")
-    _write(tree, {name: Path("/", name).read_text() for name in ("etc/resolv.conf", "etc/hosts")})
+    share_network(tree)
     environment = {"PATH": "/usr/sbin:/usr/bin", "LABCTL_VENV": "", "LABCTL_PYTHON": ""}
-    if authorities := ssl.get_default_verify_paths().cafile:
-        _write(tree, {"etc/ssl/certs/ca-certificates.crt": Path(authorities).read_text()})
     run.run([*unshare(*PRIVATE), "chroot", tree, "sh", "-ec", SET_UP], timeout=BUILD_SECONDS, env=environment)
     if not key.exists():
         run.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], timeout=30)
-    _write(tree, {**FILES, "root/.ssh/authorized_keys": key.with_suffix(".pub").read_text()})
+    write_files(tree, {**FILES, "root/.ssh/authorized_keys": key.with_suffix(".pub").read_text()})
     say("labelling the files for SELinux")
     run.run(["chroot", tree, *LABEL_FILES], timeout=BUILD_SECONDS, env=environment)
     return tree
+
+
+def share_network(tree: Path) -> None:
+    """Give a chroot in the tree this machine's resolver and trusted certificates."""
+    write_files(tree, {name: Path("/", name).read_text() for name in ("etc/resolv.conf", "etc/hosts")})
+    if authorities := ssl.get_default_verify_paths().cafile:
+        write_files(tree, {"etc/ssl/certs/ca-certificates.crt": Path(authorities).read_text()})
 
 
 def boot_files(tree: Path, kernel: str) -> tuple[Path, Path]:
@@ -123,7 +133,7 @@ def _install_packages(tree: Path, say: ProgressCallback, *, rebuild: bool) -> No
     say("installing the system's packages")
     stamp.unlink(missing_ok=True)
     shutil.rmtree(tree, ignore_errors=True)
-    _write(early, EARLY_FILES)
+    write_files(early, EARLY_FILES)
     # fmt: off
     run.run([*unshare(*PRIVATE), "mmdebstrap", "--variant=minbase", "--dpkgopt=force-unsafe-io",
              f"--setup-hook=sync-in {shlex.quote(str(early))} /", f"--include={packages}", SUITE, tree],
@@ -132,7 +142,7 @@ def _install_packages(tree: Path, say: ProgressCallback, *, rebuild: bool) -> No
     stamp.write_text(f"{SUITE} {packages}")
 
 
-def _write(tree: Path, files: Mapping[str, str]) -> None:
+def write_files(tree: Path, files: Mapping[str, str]) -> None:
     for name, content in files.items():
         path = tree / name
         path.parent.mkdir(parents=True, exist_ok=True)

@@ -40,14 +40,17 @@ def main() -> int:
     parser.add_argument(
         "--cpus", type=int, default=HostMachine.processors, help="boot with this number of CPUs"
     )
+    parser.add_argument("--slowdown", type=int, default=1, help="boot with a clock this many times slower")
+    parser.add_argument("--incus", action="store_true", help="also build the base image of Incus's instances")
     parser.add_argument("--timeout", type=float, default=600.0, help="seconds for ssh")
     arguments = parser.parse_args()
+    hardware = (arguments.kernel, arguments.cpus, arguments.slowdown)
     try:
         if arguments.folder is None and arguments.what == "all":
             with tempfile.TemporaryDirectory(prefix="labctl-lio-") as passing:
-                return _whole(HostMachine(Path(passing), _say, arguments.kernel, arguments.cpus), arguments)
+                return _whole(HostMachine(Path(passing), _say, *hardware), arguments)
         folder = (arguments.folder or Path(tempfile.gettempdir()) / "labctl-lio").resolve()
-        return _one(HostMachine(folder, _say, arguments.kernel, arguments.cpus), arguments)
+        return _one(HostMachine(folder, _say, *hardware), arguments)
     except LabError as error:
         _say(f"error: {error}")
         return error.exit_code
@@ -58,7 +61,7 @@ def _one(machine: HostMachine, arguments: argparse.Namespace) -> int:
         case "all":
             return _whole(machine, arguments)
         case "make":
-            machine.make(arguments.family or FAMILIES, rebuild=arguments.rebuild)
+            machine.make(arguments.family or FAMILIES, rebuild=arguments.rebuild, incus=arguments.incus)
         case "boot":
             machine.boot(selinux=arguments.selinux)
         case "reboot":
@@ -83,7 +86,7 @@ def _one(machine: HostMachine, arguments: argparse.Namespace) -> int:
 
 def _whole(machine: HostMachine, arguments: argparse.Namespace) -> int:
     try:
-        machine.make(arguments.family or FAMILIES, rebuild=arguments.rebuild)
+        machine.make(arguments.family or FAMILIES, rebuild=arguments.rebuild, incus=arguments.incus)
         if arguments.words:
             machine.boot(selinux=arguments.selinux)
             return _proof(machine, arguments.words)

@@ -1,29 +1,15 @@
 """A lab's whole life with KVM, in the host VM (docs/development/host-vm.md)."""
 
-import sys
-from pathlib import Path
-
 import pytest
 
-from labctl.base.run import run
-
-HOST_VM = Path(__file__).parents[2] / "ci" / "host_vm" / "vm.py"
-SECONDS = 2 * 3600
+from tests.rig.host_vm import host_vm_in
 
 pytestmark = [pytest.mark.needs("vm", "debian", "rsync"), pytest.mark.alone, pytest.mark.minutes(60)]
 
 
 @pytest.fixture(scope="module")
 def host_vm(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("kvm")
-
-    def call(*arguments):
-        argv = [sys.executable, HOST_VM, "--folder", folder, "--family", "debian", *arguments]
-        result = run(argv, timeout=SECONDS, check=False)
-        if not result.ok:
-            pytest.fail(result.stdout + result.stderr, pytrace=False)
-        return result.stderr
-
+    call = host_vm_in(tmp_path_factory.mktemp("kvm"))
     call("make")
     return call
 

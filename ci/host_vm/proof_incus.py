@@ -70,7 +70,9 @@ def step_class_down() -> str:
 
 
 def _class(*words: str) -> Any:
-    return json.loads(labctl("class", *words, "--json", timeout=4 * NESTED_SECONDS).stdout)
+    done = labctl("class", *words, "--json", timeout=4 * NESTED_SECONDS, check=False)
+    show(done.ok, done.stdout + done.stderr)  # a student's error is only in the JSON
+    return json.loads(done.stdout)
 
 
 def _incus(*words: str | Path) -> str:

@@ -133,6 +133,7 @@ class HostMachine:
         console.unlink(missing_ok=True)
         (self.folder / "port").write_text(str(port))
         kernel, initramfs = root_filesystem.boot_files(self.folder / "tree", self.kernel)
+        tsc_rate = tsc.kernel_arguments(self.slowdown)
         self.say(f"booting (ssh on 127.0.0.1:{port})")
         # fmt: off
         run.run(
@@ -141,7 +142,7 @@ class HostMachine:
              "-daemonize", "-pidfile", self.folder / "pid", "-serial", f"file:{console}",
              "-monitor", f"unix:{self.folder}/monitor,server,nowait",
              "-kernel", kernel, "-initrd", initramfs,
-             "-append", f"{KERNEL_ARGUMENTS} {self._tsc_rate()} {SELINUX_ARGUMENTS if selinux else ''}",
+             "-append", f"{KERNEL_ARGUMENTS} {tsc_rate} {SELINUX_ARGUMENTS if selinux else ''}",
              *drives,
              "-netdev", f"user,id=n,restrict=on,hostfwd=tcp:127.0.0.1:{port}-:22",
              "-device", "virtio-net-pci,netdev=n,romfile=", "-device", "virtio-rng-pci"],
@@ -169,11 +170,6 @@ class HostMachine:
         return [libraries / "ld-linux-x86-64.so.2", "--library-path", libraries, *slowed_clock,
                 usr / "bin/qemu-system-x86_64", "-L", usr / "share/qemu", "-L", usr / "share/seabios"]
         # fmt: on
-
-    def _tsc_rate(self) -> str:
-        """The kernel's argument. QEMU passes the TSC through, so a slower clock needs a higher rate."""
-        khz = tsc.counter_khz()
-        return f"tsc_early_khz={khz * self.slowdown}" if khz else ""
 
     def console(self) -> str:
         """The last lines of the serial console."""

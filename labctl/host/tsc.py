@@ -18,10 +18,13 @@ READ_COUNTER = bytes.fromhex("0f31 48c1e220 4809d0 c3")
 MEASURED_SECONDS = 0.05
 
 
-def kernel_arguments() -> str:
-    """The kernel argument with the TSC frequency (kernel-parameters.txt); empty if it is unknown."""
+def kernel_arguments(slowdown: int = 1) -> str:
+    """The kernel argument with the TSC frequency (kernel-parameters.txt); empty if it is unknown.
+
+    slowdown: how many times slower than the host's the machine's clock is to run (ADR 81).
+    """
     khz = counter_khz()
-    return f"tsc_early_khz={khz}" if khz else ""
+    return f"tsc_early_khz={khz * slowdown}" if khz else ""
 
 
 def counter_khz(*, cpuinfo: Path = Path("/proc/cpuinfo")) -> int | None:

@@ -4,12 +4,14 @@ import pytest
 
 from tests.rig.host_vm import host_vm_in
 
+SECONDS = 2 * 3600
+
 pytestmark = [pytest.mark.needs("vm", "debian", "rsync"), pytest.mark.alone, pytest.mark.minutes(60)]
 
 
 @pytest.fixture(scope="module")
 def host_vm(tmp_path_factory):
-    call = host_vm_in(tmp_path_factory.mktemp("kvm"))
+    call = host_vm_in(tmp_path_factory.mktemp("kvm"), timeout=SECONDS)
     call("make")
     return call
 

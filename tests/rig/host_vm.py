@@ -8,15 +8,14 @@ import pytest
 from labctl.base.run import run
 
 HOST_VM = Path(__file__).parents[2] / "ci" / "host_vm" / "vm.py"
-SECONDS = 4 * 3600
 
 
-def host_vm_in(folder):
+def host_vm_in(folder, *, timeout):
     """A function that calls vm.py for the machine in this folder, and returns what it has said."""
 
     def call(*arguments):
         argv = [sys.executable, HOST_VM, "--folder", folder, "--family", "debian", *arguments]
-        result = run(argv, timeout=SECONDS, check=False)
+        result = run(argv, timeout=timeout, check=False)
         if not result.ok:
             pytest.fail(result.stdout + result.stderr, pytrace=False)
         return result.stderr

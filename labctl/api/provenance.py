@@ -64,8 +64,11 @@ def have_lab_files_changed(resolved: ResolvedLab) -> bool:
     """Whether the files no longer describe the lab that `up` has made of them."""
     if not all(path.is_file() for path in _lab_file_paths(resolved)):
         return True
+    has_cloud_image = bool(resolved.machines and resolved.machines.source)
     try:
-        now = resolved.options.describe(resolved.lab.name)
+        _, now = resolved.options.described(
+            resolved.lab.name, lambda _: None, resolved.described, has_cloud_image=has_cloud_image
+        )
         steps = sources.load(now.provision)
     except LabError:
         return True

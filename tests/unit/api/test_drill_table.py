@@ -161,6 +161,15 @@ def test_a_lab_file_that_has_changed_since_up_is_marked(lab_file, change):
     assert Lab("x").drill("failover").setup.lab_files_changed
 
 
+def test_a_node_that_up_has_inserted_is_no_change_of_the_lab_file(lab_file):
+    before = resolved.load(Lab("x").paths)
+    lab_file.write_text("services: {node1: , inserted: , node2: }\n")
+    options, lab = before.options.described("x", lambda _: None, before.described)
+    assert not provenance.have_lab_files_changed(
+        resolved.ResolvedLab(options=options, described=lab, lab=lab)
+    )
+
+
 def test_the_scripts_of_the_steps_belong_to_the_lab_files(lab_file, tmp_path):
     steps = "[{script: node.sh}, {copy: client, to: /bin/client}, {copy: key, to: /key}]"
     lab_file.write_text(f"services: {{node1: , node2: }}\nx-lab: {{provision: {steps}}}\n")

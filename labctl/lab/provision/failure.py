@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
 from labctl.base.errors import ActionFailed, LabError, summary
 from labctl.base.paths import lab_flag
 from labctl.base.run import RunResult
-from labctl.base.text import Joined, Text
+from labctl.base.text import Joined, Text, without_colours
 from labctl.lab.provision.node_step import NodeStep
 from labctl.lab.provision.sources import LoadedStep
 
@@ -17,7 +16,6 @@ TIMED_OUT = "provision.step_timed_out"
 QUOTED_LINES = 20
 MAX_LINE = 300
 MAX_NAMED_FILES = 3
-COLOUR = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")
 
 
 class ProvisionFailed(ActionFailed):
@@ -49,7 +47,7 @@ class NodeFailure:
 
 def last_lines(output: str, count: int) -> tuple[str, ...]:
     """Return the last lines that are not empty, without anything that would control a terminal."""
-    lines = [line for line in COLOUR.sub("", output).expandtabs().splitlines() if line.strip()]
+    lines = [line for line in without_colours(output).expandtabs().splitlines() if line.strip()]
     return tuple("".join(filter(str.isprintable, line[:MAX_LINE])) for line in lines[-count:])
 
 

@@ -188,4 +188,4 @@ def test_a_step_whose_nodes_were_dropped_is_not_planned(directory):
 
 
 def test_quoted_output_cannot_control_a_terminal():
-    assert last_lines("old\n\x1b[31mred\x1b[0m\n\n50%\r100%\a\n", 3) == ("red", "50%", "100%")
+    assert last_lines("old\n\x1b[31mred\x1b(B\x1b[0m\n\n50%\r100%\a\n", 3) == ("red", "50%", "100%")

@@ -31,8 +31,6 @@ from labctl.trials.drills.trace import ActivePeriod
 T = TypeVar("T")
 
 READY_SECONDS = 30.0
-ELECTION_SECONDS = 60.0  # twice the default lifetime of Patroni's leader key; --max-outage extends it
-MAX_ELECTION_SECONDS = 240.0
 REACTION_SECONDS = 30.0  # a fault that need not move the leader lasts this long
 TAKEOVER_SECONDS = 3.0  # a node has taken over once it has led this long
 STEADY_SECONDS = 10.0  # a node that returns may take the lead; Patroni's loop runs this often by default
@@ -51,8 +49,7 @@ class LeaderObserver:
         self, members: Members, poller: LeaderPoller, waiting: WaitAnnouncer, settings: DrillSettings
     ) -> None:
         self._members, self._poller, self._waiting = members, poller, waiting
-        self._election_seconds = min(max(ELECTION_SECONDS, settings.max_outage or 0), MAX_ELECTION_SECONDS)
-        self._settings = settings
+        self._settings, self._election_seconds = settings, settings.recovery_seconds
         self.has_exceeded_outage: Callable[[], bool] = lambda: False
         self._origin = ""
         self._services: ServicesByNode = {}  # before the fault

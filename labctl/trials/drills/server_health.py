@@ -17,7 +17,6 @@ from labctl.trials.drills.settings import Argv, DrillSettings
 
 COMMAND_SECONDS = 10.0
 READY_SECONDS = 30.0
-RETURN_SECONDS, MAX_RETURN_SECONDS = 60.0, 240.0  # --max-outage extends the first
 POLL_SECONDS = 1.0
 
 
@@ -37,8 +36,7 @@ def confirmed(
     """Let a recovery last until the command succeeds in all servers, and fail if it does not."""
     if recovery.healthy_at is None or not _failures(members, settings.healthy):
         return recovery
-    timeout = min(max(RETURN_SECONDS, settings.max_outage or 0), MAX_RETURN_SECONDS)
-    if unhealthy := _await(members, settings.healthy, waiting, timeout):
+    if unhealthy := _await(members, settings.healthy, waiting, settings.recovery_seconds):
         return RoundRecovery(missing=tuple(unhealthy), causes=tuple(unhealthy.values()))
     return RoundRecovery(time.time())
 

@@ -6,6 +6,9 @@ from dataclasses import dataclass
 
 Argv = tuple[str, ...]
 
+RECOVERY_SECONDS = 60.0  # twice the default lifetime of Patroni's leader key
+MAX_RECOVERY_SECONDS = 240.0
+
 
 @dataclass(frozen=True)
 class DrillSettings:
@@ -40,6 +43,11 @@ class DrillSettings:
     @property
     def is_built_in(self) -> bool:
         return not (self.resource or self.leader_option)
+
+    @property
+    def recovery_seconds(self) -> float:
+        """The timeout for an election, and for a server's return. --max-outage extends it."""
+        return min(max(RECOVERY_SECONDS, self.max_outage or 0), MAX_RECOVERY_SECONDS)
 
     @property
     def leader_option(self) -> str:

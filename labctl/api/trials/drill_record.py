@@ -19,10 +19,8 @@ from labctl.base.workload_options import WORKLOAD_OPTIONS
 from labctl.pacemaker.log_events import LogEvent
 from labctl.trials.drills.journal_excerpts import JournalLine, read_excerpts
 from labctl.trials.drills.members import Members
-from labctl.trials.drills.outcome import DrillOutcome
 from labctl.trials.drills.rounds import Round
 from labctl.trials.drills.settings import DrillSettings
-from labctl.trials.drills.verdict import has_failed
 
 MAX_JOURNALS = 10  # of the failed rounds, and as many of the others
 # Those for the output do not change the test, and the arguments of `drill fault` include its own.
@@ -44,7 +42,7 @@ class DrillRecord:
         options: DrillOptions,
         settings: DrillSettings,
     ) -> None:
-        self._lab, self._name, self._options, self._settings = lab, arguments[0], options, settings
+        self._lab, self._name, self._options = lab, arguments[0], options
         self._workload = {key: value for key, value in given.items() if key in (*WORKLOAD_OPTIONS, "collect")}
         self._passwords = _passwords_in_commands(options)
         self.mask = lab_mask(lab, current_cibs(lab), self._passwords)
@@ -59,9 +57,8 @@ class DrillRecord:
         command = self._command(arguments, {key: given[key] for key in given if key not in NOT_IN_COMMAND})
         self._setup = masked_result(setup, self.mask).model_copy(update={"command": command})
 
-    def add(self, measured: Round, members: Members) -> None:
+    def add(self, measured: Round, members: Members, *, is_failed: bool) -> None:
         """Call it after each round, before the lab changes again."""
-        is_failed = has_failed(DrillOutcome(self._lab.name, settings=self._settings), measured)
         self._verdicts[is_failed] += 1
         if self._verdicts[is_failed] <= MAX_JOURNALS:
             lines = read_excerpts(members, measured.began)

@@ -86,8 +86,8 @@ def run_drill(lab: LabHandle, name: DrillName, **options: Unpack[DrillOptions]) 
             lab.paths.drill.unlink(missing_ok=True)  # the claim
             raise
 
-        def report_fault(members: Members, measured: Round, summary: str) -> None:
-            record.add(measured, members)
+        def report_fault(members: Members, measured: Round, summary: str, is_failed: bool) -> None:
+            record.add(measured, members, is_failed=is_failed)
             context.emit(FaultMeasured(summary, DrillFault.of(measured, warnings)))
 
         def run(steps: StepSource, earlier: DrillOutcome | None = None) -> DrillOutcome:

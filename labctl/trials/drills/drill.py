@@ -37,7 +37,7 @@ INTERRUPTED = Text("interrupted; healing the fault and cleaning up")
 class DrillRun:
     """One drill in one lab. The caller must hold the lab's lock.
 
-    on_round: receives each result with its summary.
+    on_round: receives each result, its summary, and whether the service has failed it.
     save_evidence: is called if the drill has failed, before the cleanup. Returns the directory, or "".
     is_series: it is a part of `drill all`. It ends at any failure, and leaves the cleanup to a restore.
     earlier: the outcome of the earlier parts, which run() includes in its own.
@@ -48,7 +48,7 @@ class DrillRun:
     bubble: Bubble
     say: ProgressCallback
     settings: DrillSettings
-    on_round: Callable[[Round, str], object] = lambda *_: None
+    on_round: Callable[[Round, str, bool], object] = lambda *_: None
     save_evidence: Callable[[], str] = lambda: ""
     is_series: bool = False
     earlier: DrillOutcome | None = None
@@ -127,9 +127,10 @@ class DrillRun:
                     return outcome
                 testbed.actions.step = None
                 outcome = replace(outcome, rounds=(*outcome.rounds, measured))
-                self.say(_summary(measured))
-                self.on_round(measured, _summary(measured))
-                if measured.is_broken or (self.is_series and has_failed(outcome, measured)):
+                summary, is_failed = _summary(measured), has_failed(outcome, measured)
+                self.say(summary)
+                self.on_round(measured, summary, is_failed)
+                if measured.is_broken or (self.is_series and is_failed):
                     break  # further faults would hit a broken cluster, and bury the evidence
             return testbed.conclude(outcome)
         except Interrupted:  # a cancelled operation has no result; run() cleans up

@@ -8,13 +8,15 @@ import pytest
 
 from labctl import Cancellation, Context, Lab
 from labctl.api import evidence, provenance
+from labctl.api.trials.drill_record import MAX_JOURNALS
 from labctl.base.context import cancellation
 from labctl.base.errors import INTERRUPTED, OK, USAGE, ActionFailed, Cancelled
 from labctl.base.run import RunResult
 from labctl.base.text import Text
 from labctl.cli.main import run
 from labctl.trials.drills import cleanup, drill, journal_excerpts, plan, preflight
-from labctl.trials.drills.rounds import RoundRecovery
+from labctl.trials.drills.instances import PromotionExcess
+from labctl.trials.drills.rounds import ClusterEvents, RoundRecovery
 from tests.fakes import recorded
 from tests.fakes.drill import FakeObserver, actions_on, prepared_with
 from tests.rig.cibs import cib, primitive
@@ -103,6 +105,21 @@ def test_only_a_failed_drill_saves_evidence_and_does_so_before_the_cleanup(clean
     assert Lab("x").drill("failover", evidence=tmp_path).evidence == str(tmp_path)
     assert cleaned == ["clear", "evidence", "clear"]
     assert json.loads((tmp_path / "drill.json").read_text())["failed"] == 1
+
+
+def test_a_late_fault_that_promotes_too_often_has_its_journal(cleaned, running_lab, monkeypatch, tmp_path):
+    def prepared(members, paths, *_, **__):
+        return prepared_with(actions_on(members, paths), promotable=True)
+
+    excess = PromotionExcess(clone="db-clone", nodes=["node1", "node2"], allowed=1, seconds=3)
+    events = iter([*[ClusterEvents()] * (MAX_JOURNALS + 1), ClusterEvents(excesses=(excess,))])
+    line = {"MESSAGE": "promoted", "__REALTIME_TIMESTAMP": str(2 * 10**15)}
+    running_lab.script(["sh", "-c", journal_excerpts.READ], RunResult((), 0, json.dumps(line), ""))
+    monkeypatch.setattr(drill, "prepared", prepared)
+    monkeypatch.setattr(FakeObserver, "events", lambda *_, **__: next(events))
+    monkeypatch.setattr(evidence, "save_evidence", lambda *_, **__: SimpleNamespace(directory=tmp_path))
+    faults = Lab("x").drill("cts", faults=MAX_JOURNALS + 2).faults
+    assert [bool(fault.journal) for fault in faults[-3:]] == [True, False, True]
 
 
 def test_no_file_of_a_drill_has_a_password(cleaned, monkeypatch, tmp_path):

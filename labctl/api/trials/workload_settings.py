@@ -14,10 +14,11 @@ from labctl.base.workload_options import (
     WORKLOAD_OPTIONS,
     UserCommand,
     conflicts,
+    is_url,
     option_flag,
     unmet_requirements,
 )
-from labctl.client import program
+from labctl.client.destination import address_of
 from labctl.labfile.model import LabSpec
 from labctl.labfile.other_lab import no_cluster
 from labctl.labfile.workload import Workload
@@ -63,16 +64,16 @@ def settings_of(name: str, options: Mapping[str, Any], lab: LabSpec) -> DrillSet
     values = given_workload(options)
     _require_fitting_cluster(name, values, lab)
     client = values.pop("client", "")
-    probe = _probe_command(values.pop("probe", None), is_on_host=not client)
-    url = probe[0] if _is_url(probe) else ""
+    probe = values.pop("probe", ())
+    probe_text = probe if isinstance(probe, str) else " ".join(probe)
+    url = probe_text.strip() if is_url(probe_text) else ""
     if url:
-        program.asking(url, lab, "same")  # refuses an address outside the lab
+        address_of(url, lab)  # refuses an address outside the lab
+    command = () if url else _probe_command(probe, is_on_host=not client)
     for key, value in values.items():
         if WORKLOAD_OPTIONS[key].is_command:
             values[key] = ("sh", "-c", value) if isinstance(value, str) else tuple(value)
-    return DrillSettings(
-        **values, probe=() if url else probe, url=url, client=lab.node(client).name if client else ""
-    )
+    return DrillSettings(**values, probe=command, url=url, client=lab.node(client).name if client else "")
 
 
 def invalid_option(message: str) -> UsageError:
@@ -111,10 +112,6 @@ def _probe_command(probe: UserCommand, *, is_on_host: bool) -> Argv:
             Text("Cannot parse the command {command!r}: {error}", command=probe, error=error)
         ) from None
     # NAME=value may come first, as in a shell.
-    if argv and is_on_host and not _is_url(argv) and "=" not in argv[0] and shutil.which(argv[0]) is None:
+    if argv and is_on_host and "=" not in argv[0] and shutil.which(argv[0]) is None:
         raise invalid_option(Text("The program {program!r} was not found on this host.", program=argv[0]))
     return tuple(argv)
-
-
-def _is_url(argv: Sequence[str]) -> bool:
-    return len(argv) == 1 and "://" in argv[0]

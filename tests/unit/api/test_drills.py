@@ -122,6 +122,14 @@ def test_a_late_fault_that_promotes_too_often_has_its_journal(cleaned, running_l
     assert [bool(fault.journal) for fault in faults[-3:]] == [True, False, True]
 
 
+def test_the_url_of_a_probe_is_not_split_like_a_command(cleaned):
+    url = "http://node1/?name=O'Neil"
+    for probe in (url, f"{url}\n", [url]):
+        assert Lab("x").drill("failover", resource="db", probe=probe).setup.workload["probe"] == url
+    with raises_code("service.outside_lab"):
+        Lab("x").drill("failover", resource="db", probe="http://no-such-node/")
+
+
 def test_no_file_of_a_drill_has_a_password(cleaned, monkeypatch, tmp_path):
     def fail(*_):
         raise ActionFailed(Text("{error}", error="refused: of-the-cib Tulip4711 password=hunter2"))

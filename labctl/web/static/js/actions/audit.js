@@ -5,7 +5,7 @@ import { lastOperation, run } from "../state/operations.js";
 import { state } from "../state/store.js";
 import { Command } from "../ui/command.js";
 import { Badge, Button, Empty, Folded, Notice, Section } from "../ui/controls.js";
-import { SelectField, Toggle, binding } from "../ui/fields.js";
+import { SelectField, Toggle, useForm } from "../ui/fields.js";
 import { html, useState } from "../ui/html.js";
 import { Panel } from "../ui/panel.js";
 import { Paragraph, Prose, paragraph } from "../ui/prose.js";
@@ -55,10 +55,9 @@ export function AuditView() {
 
 function AuditForm({ hidden, explained }) {
   const names = state.live.clusters.filter(({ configured }) => configured).map(({ name }) => name);
-  const [form, setForm] = useState({ cluster: "", pairs: false });
+  const [form, bound] = useForm({ cluster: "", pairs: false });
   const { pairs } = form;
   const cluster = names.includes(form.cluster) ? form.cluster : names[0];
-  const bound = binding({ pairs, cluster }, (changes) => setForm({ ...form, ...changes }));
   const action = { action: "audit", ...(pairs && { depth: 2 }), ...(names.length > 1 && { cluster }) };
   function submit(event) {
     event.preventDefault();
@@ -76,7 +75,7 @@ function AuditForm({ hidden, explained }) {
       `}
       ${names.length > 1 &&
       html`
-        <${SelectField} label=${t("Cluster")} values=${names} ...${bound("cluster")} />
+        <${SelectField} label=${t("Cluster")} values=${names} ...${bound("cluster")} value=${cluster} />
       `}
       <${Toggle} look="row" ...${bound("pairs")} checked=${pairs}>${t("Also try every pair of failures")}<//>
       <${Submit} action=${action} name="audit">${t("Start the audit")}<//>

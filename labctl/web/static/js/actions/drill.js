@@ -3,7 +3,7 @@ import { t, timeOfDay } from "../state/language.js";
 import { lastOperation } from "../state/operations.js";
 import { useQuery } from "../state/query.js";
 import { ofLab } from "../state/server.js";
-import { state, update } from "../state/store.js";
+import { describesLeader, state, update, workloadOptions } from "../state/store.js";
 import { Notice } from "../ui/controls.js";
 import { InputField, SelectField, Toggle, binding } from "../ui/fields.js";
 import { html, useEffect, useState } from "../ui/html.js";
@@ -14,7 +14,9 @@ import { DrillResult, DrillStage } from "./drill-result.js";
 import { Progress } from "./progress.js";
 
 // As ServiceUrl in web/actions.py.
-export const SERVICE_URL = String.raw`[a-z]+://[0-9.]+(:[0-9]{1,5})?(/[\w.\/~%?=&\-]*)?`;
+const SERVICE_URL = String.raw`[a-z]+://[0-9.]+(:[0-9]{1,5})?(/[\w.\/~%?=&\-]*)?`;
+const MAX_URL_LENGTH = 200;
+export const isServiceUrl = (url) => url.length <= MAX_URL_LENGTH && new RegExp(`^${SERVICE_URL}$`).test(url);
 
 const drills = () => ({
   all: t("Tries the standard failures, and restores the lab after each one that fails."),
@@ -44,20 +46,16 @@ export function DrillView() {
   `;
 }
 
-/** The keys of x-lab.workload. */
-const described = () => state.live.workload?.options ?? {};
-
 /** The service of a drill that names none. */
-const defaultService = () => {
-  const { resource, leader, is_leader: isLeader } = described();
-  return resource ?? (leader || isLeader ? t("The lab file's service") : t("Built-in test service"));
-};
+const defaultService = () =>
+  workloadOptions().resource ??
+  (describesLeader() ? t("The lab file's service") : t("Built-in test service"));
 
 function services() {
   const resources = state.live.clusters[0]?.sides[0]?.resources ?? [];
   return [
     ...new Set([
-      ...(described().resource ? [described().resource] : []),
+      ...(workloadOptions().resource ? [workloadOptions().resource] : []),
       ...resources
         .filter((resource) => !resource.fence_device)
         .map((resource) => resource.clone || resource.group || resource.id),
@@ -67,7 +65,7 @@ function services() {
 
 /** The form starts from the lab file, and sends only what differs. last: the previous drill, offered again. */
 function DrillForm({ last }) {
-  const { resource: ownResource = "", max_outage: ownLimit = "", ...keys } = described();
+  const { resource: ownResource = "", max_outage: ownLimit = "", ...keys } = workloadOptions();
   const defaults = { name: "failover", resource: ownResource, url: null, faults: "5", minutes: "5" };
   const [edits, setEdits] = useState(state.drillTarget);
   useEffect(() => update({ drillTarget: null }), []);
@@ -93,7 +91,7 @@ function DrillForm({ last }) {
     name: form.name,
     ...(resource !== ownResource && { resource }),
     ...(limit >= 0.1 && limit !== ownLimit && { max_outage: limit }),
-    ...(resource && new RegExp(`^${SERVICE_URL}$`).test(form.url) && { url: form.url }),
+    ...(resource && isServiceUrl(form.url) && { url: form.url }),
     ...(form.name === "cts" && { faults: Number(form.faults) }),
     ...(form.name === "random" && { minutes: Number(form.minutes) }),
   };
@@ -153,7 +151,12 @@ function DrillForm({ last }) {
       ${resource &&
       html`
         <div class="stack">
-          <${InputField} label=${t("Request")} ...${bound("url")} pattern=${SERVICE_URL} maxlength="200" />
+          <${InputField}
+            label=${t("Request")}
+            ...${bound("url")}
+            pattern=${SERVICE_URL}
+            maxlength=${MAX_URL_LENGTH}
+          />
           ${remark(aboutRequest({ hasClient, isKnown: form.url || !data || data.requests[resource] }))}
         </div>
       `}

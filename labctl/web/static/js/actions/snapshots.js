@@ -5,8 +5,8 @@ import { useQuery } from "../state/query.js";
 import { ofLab } from "../state/server.js";
 import { state } from "../state/store.js";
 import { Button, IconButton, Notice, Section } from "../ui/controls.js";
-import { InputField, binding } from "../ui/fields.js";
-import { html, useState } from "../ui/html.js";
+import { InputField, useForm } from "../ui/fields.js";
+import { html } from "../ui/html.js";
 import { Panel } from "../ui/panel.js";
 import { Loaded } from "../ui/problem.js";
 import { Submit, confirm } from "./confirm.js";
@@ -38,13 +38,12 @@ export function SnapshotsView() {
 }
 
 function NewSnapshot({ hidden }) {
-  const [form, setForm] = useState(BLANK_FORM);
-  const bound = binding(form, (changes) => setForm({ ...form, ...changes }));
+  const [form, bound, change] = useForm(BLANK_FORM);
   const name = form.name.trim();
   const action = name && { action: "snapshot.create", name, note: form.note };
   async function submit(event) {
     event.preventDefault();
-    if (await run(action)) setForm(BLANK_FORM);
+    if (await run(action)) change(BLANK_FORM);
   }
   return html`
     <form class="stack" hidden=${hidden} onSubmit=${submit}>

@@ -1,7 +1,7 @@
 // The last incidents, and the cluster's events.
 import { t, timeOfDay } from "../state/language.js";
 import { state } from "../state/store.js";
-import { Notice, Section } from "../ui/controls.js";
+import { Folded, Notice, Section } from "../ui/controls.js";
 import { html } from "../ui/html.js";
 import { Icon } from "../ui/icons.js";
 import { remark } from "../ui/prose.js";
@@ -66,13 +66,9 @@ export function Timeline() {
         `,
       )}
       ${current.length > 0 ? current.map(drawn) : NoIncident({ events })}
-      ${earlier.length > 0 &&
-      html`
-        <details data-earlier>
-          <summary class="small muted">${t("Earlier incidents")}</summary>
-          <div class="stack loose">${earlier.map(drawn)}</div>
-        </details>
-      `}
+      <${Folded} data-earlier look="small muted" summary=${earlier.length > 0 && t("Earlier incidents")}>
+        <div class="stack loose">${earlier.map(drawn)}</div>
+      <//>
       ${events.length > 0 &&
       html`
         <${Section} title=${t("Events")}><${Events} events=${events} /><//>

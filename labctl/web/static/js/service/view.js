@@ -1,5 +1,5 @@
 // The learner's own web service: its page, and which node answers.
-import { SERVICE_URL } from "../actions/drill.js";
+import { isServiceUrl } from "../actions/drill.js";
 import { seconds, t, timeOfDay } from "../state/language.js";
 import { useQuery } from "../state/query.js";
 import { ofLab } from "../state/server.js";
@@ -206,7 +206,7 @@ function Periods({ periods }) {
 }
 
 function Footer({ visitor, service }) {
-  const canDrill = service && visitor.url.length <= 200 && new RegExp(`^${SERVICE_URL}$`).test(visitor.url);
+  const canDrill = service && isServiceUrl(visitor.url);
   const drill = () => showView("drill", { drillTarget: { resource: service.resource, url: visitor.url } });
   return html`
     <${Toggle} look="row grow small" name="repeat" checked=${visitor.repeat} onChange=${toggleRepeat}>

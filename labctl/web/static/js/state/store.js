@@ -61,5 +61,10 @@ export const isLarge = () => state.live.nodes.length > 8;
 export const isConcealed = () => state.live.concealed && !state.course?.passed && !state.uncovered;
 export const labRuns = () => state.live?.phase === "running";
 
+/** The keys of x-lab.workload. */
+export const workloadOptions = () => state.live.workload?.options ?? {};
+/** Whether the lab file says how to find the leader of a service without Pacemaker. */
+export const describesLeader = () => Boolean(workloadOptions().leader || workloadOptions().is_leader);
+
 /** A teacher in a student's page can do nothing that the course or an exam would record. */
 export const isJoinedTeacher = () => Boolean(state.student?.teacher);

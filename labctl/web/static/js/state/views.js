@@ -1,15 +1,12 @@
 // What the side panel, the details panel and the dialog show.
 import { prefer } from "./preferences.js";
-import { state, update } from "./store.js";
+import { describesLeader, state, update } from "./store.js";
 
 const WITHOUT_CLUSTER = ["service", "faults", "snapshots"];
 
 /** The course and the audit need Pacemaker. So does a drill, unless the lab file says how to find the leader. */
-export function isOffered(view) {
-  const { leader, is_leader: isLeader } = state.live.workload?.options ?? {};
-  if (view === "drill" && (leader || isLeader)) return true;
-  return state.live.has_cluster || WITHOUT_CLUSTER.includes(view);
-}
+export const isOffered = (view) =>
+  state.live.has_cluster || WITHOUT_CLUSTER.includes(view) || (view === "drill" && describesLeader());
 
 export function currentView() {
   const view = state.view ?? "course";

@@ -17,7 +17,7 @@ export const downloadGrades = () =>
     reportFailure(t("Grades as CSV"), error),
   );
 
-export function classCommand(words) {
+function classCommand(words) {
   const name = state.status?.name ?? "class";
   return `labctl class ${words}${name === "class" ? "" : ` --class ${name}`}`;
 }

@@ -5,8 +5,8 @@ import { t } from "../state/language.js";
 import { useQuery } from "../state/query.js";
 import { state } from "../state/store.js";
 import { Notice } from "../ui/controls.js";
-import { InputField, SelectField, Toggle } from "../ui/fields.js";
-import { html, useState } from "../ui/html.js";
+import { InputField, SelectField, Toggle, useForm } from "../ui/fields.js";
+import { html } from "../ui/html.js";
 import { Confirm, ExamWarning, Pending } from "./dialogs.js";
 import { Failure } from "./job.js";
 import { hasAssignedExam, nameOf } from "./students.js";
@@ -36,10 +36,10 @@ const shellWord = (word) => (/^[\w./-]+$/.test(word) ? word : `'${word.replaceAl
 export function StartExamDialog() {
   const query = useQuery("api/exams");
   const exams = query.data?.exams;
-  const [index, setIndex] = useState(0);
-  const [minutes, setMinutes] = useState(""); // empty for the exam's own duration
-  const [again, setAgain] = useState(false);
-  const exam = exams?.[index];
+  const [form, bound] = useForm({ exam: 0, minutes: "", again: false });
+  const { again } = form;
+  const minutes = form.minutes.trim(); // empty for the exam's own duration
+  const exam = exams?.[form.exam];
   const { students } = state.status;
   const hasHadIt = (student) => student.exam?.assigned && student.exam.exam === exam?.id;
   const isValid = !minutes || (/^[1-9]\d*$/.test(minutes) && Number(minutes) <= MAX_MINUTES);
@@ -69,24 +69,20 @@ export function StartExamDialog() {
       html`
         <${SelectField}
           label=${t("Exam")}
-          name="exam"
           values=${[...exams.keys()]}
           textOf=${(position) => exams[position].title}
-          value=${index}
-          onChange=${(event) => setIndex(Number(event.target.value))}
+          ...${bound("exam")}
         />
         <${InputField}
           label=${t("Minutes (1 to {most})", { most: MAX_MINUTES })}
-          name="minutes"
           inputmode="numeric"
           placeholder=${exam.minutes}
           aria-invalid=${!isValid}
-          value=${minutes}
-          onInput=${(event) => setMinutes(event.target.value.trim())}
+          ...${bound("minutes")}
         />
       `}
       <${Failure} problem=${exam?.problem} />
-      <${Toggle} look="row" name="again" checked=${again} onInput=${() => setAgain(!again)}>
+      <${Toggle} look="row" ...${bound("again")} checked=${again}>
         ${t("Also restart it for students who have already had it")}
       <//>
       ${exam &&

@@ -131,12 +131,3 @@ export function Facts({ rows }) {
     </dl>
   `;
 }
-
-export function Field({ label, children }) {
-  return html`
-    <label class="field grow">
-      <span>${label}</span>
-      ${children}
-    </label>
-  `;
-}

@@ -1,5 +1,4 @@
 // The fields of forms.
-import { Field } from "./controls.js";
 import { html, useState } from "./html.js";
 
 /** Returns a function that gives the attributes for the field of one of `values`. change: gets {name: value}. */
@@ -9,10 +8,11 @@ export const binding = (values, change) => (name) => ({
   onInput: ({ target }) => change({ [name]: target.type === "checkbox" ? target.checked : target.value }),
 });
 
-/** The values of a form, and their binding(). */
+/** The values of a form, their binding(), and the function that changes some of them. */
 export function useForm(initial) {
   const [values, setValues] = useState(initial);
-  return [values, binding(values, (changes) => setValues((before) => ({ ...before, ...changes })))];
+  const change = (changes) => setValues((before) => ({ ...before, ...changes }));
+  return [values, binding(values, change), change];
 }
 
 /** The content of a select or a datalist. blank: the text of a first option, whose value is empty. */
@@ -22,6 +22,15 @@ export function Options({ values, blank, textOf = String }) {
       <option value=${value}>${value === "" ? blank : textOf(value)}</option>
     `,
   );
+}
+
+function Field({ label, children }) {
+  return html`
+    <label class="field grow">
+      <span>${label}</span>
+      ${children}
+    </label>
+  `;
 }
 
 /** children: further options, after those for `values`. */

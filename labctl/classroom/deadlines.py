@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import time
+from collections.abc import Iterable
 
 from labctl.api.exam.results import Sitting
 from labctl.base.context import Context
@@ -16,7 +17,7 @@ from labctl.base.times import epoch
 from labctl.classroom.exams import open_exams
 from labctl.classroom.place import ClassBackend, outcome
 from labctl.classroom.record import ClassRecord, Store, Student
-from labctl.classroom.results import StudentOutcome
+from labctl.classroom.results import StudentOutcome, StudentStatus
 from labctl.classroom.tasks import HandInExamTask, SubmitExamTask, Task
 from labctl.web.calls import call
 
@@ -28,7 +29,6 @@ class ExamCollector:
     """Hands each exam in at its deadline, and grades as many at once as the hosts allow.
 
     A lab that is off stays off, and is collected when it runs again.
-    failures: of the last collection of each student, by id.
     """
 
     def __init__(self, store: Store, backend: ClassBackend, context: Context) -> None:
@@ -38,7 +38,14 @@ class ExamCollector:
         self._collected: set[tuple[str, str]] = set()
         self._gradings = asyncio.Semaphore(0)
         self._workers = 0  # the semaphore's size; on Incus, it is known only once the hosts have answered
-        self.failures: dict[str, StudentOutcome] = {}
+        self._failures: dict[tuple[str, str], StudentOutcome] = {}  # by student id and start of the sitting
+
+    def failures(self, students: Iterable[StudentStatus]) -> list[StudentOutcome]:
+        """Return why the exams that these students are in could not be collected or graded."""
+        sittings = [
+            (student.id, student.exam.started) for student in students if student.in_exam and student.exam
+        ]
+        return [self._failures[sitting] for sitting in sittings if sitting in self._failures]
 
     async def run(self) -> None:
         while True:
@@ -102,13 +109,13 @@ class ExamCollector:
         try:
             await call(run, HandInExamTask(at=epoch(sitting.ends)))
             self._collected.add((sitting.lab, sitting.started))
-            self.failures.pop(student.id, None)
+            self._failures.pop((student.id, sitting.started), None)
             async with self._gradings:
                 await call(run, SubmitExamTask())
         except Cancelled:
             pass  # the next gateway continues
         except LabError as error:
             log.error("cannot collect the exam of student %s: %s", student.id, error)
-            self.failures[student.id] = outcome(record, student, "submit", error)
+            self._failures[student.id, sitting.started] = outcome(record, student, "submit", error)
         finally:
             del self._collections[student.id]

@@ -96,12 +96,9 @@ class Teacher:
             self._survey_task = asyncio.create_task(survey())
         await asyncio.wait([self._survey_task], timeout=SURVEY_SECONDS)
         status = await call(grades.status, self._context, self._store.name, self._last_survey)
-        in_exam = {student.id for student in status.students if student.in_exam}
         extra_fields = {
             "job": self._job,
-            "uncollected": [
-                failure for failure in self._collector.failures.values() if failure.id in in_exam
-            ],
+            "uncollected": self._collector.failures(status.students),
             "language": self._language,
             "on_this_host": isinstance(self._place, ThisHost),
         }

@@ -225,6 +225,10 @@ class CollectedClass(ThisHost):
         pause = asyncio.run(one_round())
         return sorted(self.tasks), pause
 
+    def failures(self):
+        failures = self.collector.failures(grades.status(current(), "class").students)
+        return [(failure.id, failure.error.message) for failure in failures]
+
 
 def test_the_gateway_collects_a_teachers_exam_at_its_deadline(labs):
     over = sit(labs[0], minutes_ago=181)
@@ -246,7 +250,7 @@ def test_the_gateway_grades_as_many_at_once_as_the_host_allows(labs):
         sit(lab, minutes_ago=181)
     place = CollectedClass(workers=3)
     assert len(place.collect()[0]) == 6
-    assert place.collector.failures == {}
+    assert place.failures() == []
 
 
 def test_a_lab_that_is_off_or_starting_is_collected_when_it_runs(labs):
@@ -267,7 +271,17 @@ def test_a_failure_is_reported_and_only_a_hand_in_is_repeated(labs, task, is_rep
     place = CollectedClass()
     place.failing_task = task
     place.collect()
-    assert place.collector.failures["01"].error.message == "no answer"
+    assert place.failures() == [("01", "no answer")]
     place.failing_task = ""
     assert bool(place.collect()[0]) == is_repeated
-    assert bool(place.collector.failures) != is_repeated
+    assert bool(place.failures()) != is_repeated
+
+
+def test_a_failure_is_not_reported_for_the_next_exam(labs):
+    sit(labs[0], minutes_ago=181)
+    place = CollectedClass()
+    place.failing_task = "submit"
+    place.collect()
+    assert place.failures()
+    sit(labs[0])
+    assert place.failures() == []

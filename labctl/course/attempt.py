@@ -282,11 +282,6 @@ def _lab_digest(env: ExerciseEnv) -> str:
     return digest(gather_facts(env, env.node_names))
 
 
-def record_solution_seen(paths: LabPaths) -> None:
-    """Note in the student's record that the open attempt has used the reference solution."""
-    record_help(paths, HelpUsed(solutions=1))
-
-
 def record_help(paths: LabPaths, used: HelpUsed) -> None:
     """Note in the student's record that the open attempt has had at least this much help."""
     progress.change(paths, lambda known: known.with_current(lambda attempt: attempt.with_help(used)))

@@ -34,10 +34,16 @@ def load(paths: LabPaths) -> dict[str, LessonRun]:
     return (FILE.read_unless_damaged(paths.lessons) or LessonRuns()).lessons
 
 
-def keep(paths: LabPaths, lesson: str) -> None:
-    """Copy the active lesson's run from the attempt's notes, which the next start discards."""
+def of_open_attempt(paths: LabPaths) -> LessonRun | None:
+    """Return the active lesson's run, or None if its experiment has not finished."""
     notes = attempt_notes.load(paths)
     if notes.prediction and notes.observation:
-        run = LessonRun(prediction=notes.prediction, observation=notes.observation)
+        return LessonRun(prediction=notes.prediction, observation=notes.observation)
+    return None
+
+
+def keep(paths: LabPaths, lesson: str) -> None:
+    """Copy the active lesson's run from the attempt's notes, which the next start discards."""
+    if run := of_open_attempt(paths):
         with suppress_full_disk(), students.locked(paths.lessons):
             FILE.write(paths.lessons, LessonRuns(lessons=load(paths) | {lesson: run}).model_dump(mode="json"))

@@ -11,7 +11,7 @@ from typing import Any
 from labctl.api.course import results
 from labctl.base.paths import lab_paths
 from labctl.base.text import InlineTranslation, Joined, MappedText, Text
-from labctl.course import attempt_notes, catalog, guide, lesson_results, needs, next_exercise, shop
+from labctl.course import catalog, guide, lesson_results, needs, next_exercise, shop
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.exercise import Exercise, ExplainedStep
 from labctl.course.files.variables import fill
@@ -169,10 +169,7 @@ def _experiment(env: ExerciseEnv, exercise: Exercise) -> results.ExperimentInfo 
 
 def experiment_result(env: ExerciseEnv, exercise: Exercise) -> results.ExperimentResult | None:
     """Return what the active lesson's experiment has measured, or None if it has not run yet."""
-    notes = attempt_notes.load(lab_paths(env.lab.name))
-    if not (notes.prediction and notes.observation):
-        return None
-    return _explained(env, exercise, LessonRun(prediction=notes.prediction, observation=notes.observation))
+    return _explained(env, exercise, lesson_results.of_open_attempt(lab_paths(env.lab.name)))
 
 
 def past_experiment(env: ExerciseEnv, exercise: Exercise) -> results.PastExperiment | None:
@@ -185,12 +182,14 @@ def past_experiment(env: ExerciseEnv, exercise: Exercise) -> results.PastExperim
         question=env.fill_text(exercise.tasks[0].text),
         choices=[env.fill_text(choice.text) for choice in exercise.experiment.choices],
         answer=exercise.experiment.answer,
-        result=_explained(env, exercise, run) if run else None,
+        result=_explained(env, exercise, run),
     )
 
 
-def _explained(env: ExerciseEnv, exercise: Exercise, run: LessonRun) -> results.ExperimentResult | None:
-    if exercise.experiment is None:
+def _explained(
+    env: ExerciseEnv, exercise: Exercise, run: LessonRun | None
+) -> results.ExperimentResult | None:
+    if exercise.experiment is None or run is None:
         return None
     measured = run.observation.measured
     # The explanation refers to the measurements through variables such as `measured.outage`.

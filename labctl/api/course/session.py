@@ -21,6 +21,7 @@ from labctl.course import attempt, attempt_notes, hints, lesson_results, mirror,
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.exercise import Exercise
 from labctl.course.records import gradebook, progress
+from labctl.course.records.attempts import HelpUsed
 from labctl.course.records.progress import CourseProgress
 from labctl.course.records.standing import revision_of
 from labctl.course.records.student import ROOT, named_student_name, path_of
@@ -273,7 +274,7 @@ class Course:
         lab, exercise = self._active(running=True)
         self._refuse_in_lesson(exercise)
         if run or not is_visitor(lab):
-            attempt.record_solution_seen(lab.paths)
+            attempt.record_help(lab.paths, HelpUsed(solutions=1))
         with connected(lab) as env:
             if run:
                 attempt.await_pcsd_everywhere(env)  # the learner may have just rebooted a node

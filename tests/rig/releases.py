@@ -19,6 +19,8 @@ SEED = int(os.environ.get("LABCTL_TEST_SEED") or zlib.crc32(labctl.__version__.e
 
 @dataclass(frozen=True)
 class Release:
+    """changes_labs: whether its labs, exams or classes differ from those of the release before it."""
+
     commit: str
     version: str
     has_faults: bool = True
@@ -26,6 +28,7 @@ class Release:
     has_exams: bool = True
     copies_daemon_code: bool = True
     copies_server_code: bool = True
+    changes_labs: bool = True
 
     @property
     def records_attempts(self):
@@ -43,9 +46,9 @@ RELEASES = (
     Release("80cd56b", "0.4.0", copies_server_code=False),
     Release("64dbd4c", "0.5.0", copies_server_code=False),
     Release("268a64c", "0.6.0"),
-    Release("87223c0", "0.6.1"),
+    Release("87223c0", "0.6.1", changes_labs=False),
     Release("2cbd3e2", "0.7.0"),
-    Release("91f196f", "0.7.1"),
+    Release("91f196f", "0.7.1", changes_labs=False),
     Release("9b05617", "0.8.0"),
     Release("d9560a3", "0.8.1"),
 )

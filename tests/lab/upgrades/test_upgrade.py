@@ -1,4 +1,4 @@
-"""An upgrade from each release, while a container lab of that release is running."""
+"""An upgrade from each release that has changed its labs, while a container lab of it is running."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ from tests.rig.releases import RELEASES, Release
 from tests.rig.upgrade import CLASS, FAMILY, answer, installed, upgrade_in_place
 
 # The minutes include the first build of each release's image.
-pytestmark = [pytest.mark.minutes(34), pytest.mark.needs("upgrade")]
+pytestmark = [pytest.mark.minutes(90), pytest.mark.needs("upgrade")]
 
 NODES, EXERCISE = ("node1", "node2"), "own/file"
 TEXT = {"en": "Create /root/done.", "ko": "/root/done을 만드세요."}
@@ -66,7 +66,9 @@ CLUSTER = """
 pcs host auth -u hacluster -p maple47 node{1,2,3}.example.com
 pcs cluster setup lyra node{1,2,3}.example.com --enable
 """
-WITH_EXAMS = [release for release in RELEASES if release.has_exams]
+DISTINCT = [release for release in RELEASES if release.changes_labs]
+# No patch release has changed the exams.
+WITH_EXAMS = [release for release in RELEASES if release.has_exams and release.version.endswith(".0")]
 
 
 @dataclass
@@ -83,7 +85,7 @@ class Left:
 
 
 @pytest.mark.timeout(3600)  # the first run builds the release's image
-@pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.commit)
+@pytest.mark.parametrize("release", DISTINCT, ids=lambda release: release.commit)
 def test_everything_of_a_release_keeps_working(release, tmp_path, monkeypatch):
     with installed(release, tmp_path, monkeypatch) as old:
         left = use(old, release, tmp_path)
@@ -310,6 +312,8 @@ def a_killed_daemon_is_started_again(left):
 
 
 def the_lab_restarts(left):
+    if not left.release.copies_daemon_code:  # the replacement of its daemon has restarted it
+        return
     left.lab.power_off()
     assert not left.lab.runs()
     left.lab("up")

@@ -8,30 +8,30 @@ from tests.rig import wheel as installation
 from tests.rig.driver import FQDN, ROOT
 from tests.rig.user import failed
 
-pytestmark = pytest.mark.minutes(11)
+pytestmark = pytest.mark.minutes(9)
 
 
-def start_a_lab(user):
+def assert_complete(user):
     assert re.search("[가-힣]", user("LABCTL_LANG=ko labctl up --help"))
     assert "_LABCTL_COMPLETE" in user("labctl completion bash")
     assert "<article>" in user("labctl class handout day1 --family debian")
     assert user.json("labctl doctor")["ready"]
-    user("./lab up")
-    assert failed(user.json("labctl validate")) == set()
-    user("labctl drill failover --html drill.html")
-    assert 'data-verdict="good"' in (user.home / "drill.html").read_text()
 
 
-def test_the_wheel_starts_a_lab(user):
-    """The journeys use this installation for fencing, the course and the pytest plugin."""
-    start_a_lab(user)
+def test_the_wheel_is_complete(user):
+    """The journeys use this installation for labs, drills, the course and the pytest plugin."""
+    assert_complete(user)
 
 
 @pytest.mark.parametrize("way", ["git", "lowest"])
 def test_the_installation_works(new_user, tmp_path, way):
     programs = installation.install(tmp_path, from_git=way == "git", lowest=way == "lowest")
     with new_user("installed", programs) as user:
-        start_a_lab(user)
+        assert_complete(user)
+        user("./lab up")
+        assert failed(user.json("labctl validate")) == set()
+        user("labctl drill failover --html drill.html")
+        assert 'data-verdict="good"' in (user.home / "drill.html").read_text()
 
         started = user.lab.started("node3")
         user(f"labctl exec node1 pcs stonith fence node3{FQDN}")

@@ -18,7 +18,7 @@ from tests.lab.drills.test_drills_etcd import (
 from tests.rig.driver import LABCTL, Begun, labctl
 
 pytestmark = [
-    pytest.mark.minutes(25),
+    pytest.mark.minutes(23),
     pytest.mark.usefixtures("image"),
     ETCD_LAB,
 ]
@@ -84,13 +84,6 @@ def test_one_failure_does_not_hide_the_next(lab, drill, users_work):
     assert result.faults[-1].lost
     assert "drill.writes" in failures(result)
     assert users_work() == []
-
-
-def test_a_power_loss_of_all_servers_follows_a_burst_and_finds_unsynced_writes(lab, drill):
-    without_fsync(lab)
-    result = drill("fault", kind="power-off", on="all")
-    assert "drill.writes" in failures(result)
-    assert result.lost > 10
 
 
 def test_a_service_that_depends_on_one_server_fails_its_faults(lab, drill):

@@ -1,8 +1,8 @@
-"""Redis with Sentinel, without Pacemaker. Only a write that waits for a replica survives a split."""
+"""Redis with Sentinel, whose leader is named by its address. test_gallery.py drills the cure."""
 
 import pytest
 
-pytestmark = [pytest.mark.minutes(6), pytest.mark.usefixtures("image")]
+pytestmark = [pytest.mark.minutes(3), pytest.mark.usefixtures("image")]
 
 INSTALL = """
 cd /etc/redis
@@ -37,17 +37,10 @@ def install(lab):
 pytestmark.append(pytest.mark.lab(file="redis.yaml", setup=install))
 
 
-@pytest.mark.parametrize("name", ["failover", "split-brain"])
-def test_writes_that_wait_for_a_replica_survive(lab, name, tmp_path):
-    result = lab.drill(name, write=SAFE_WRITE, rejoin=REJOIN, evidence=tmp_path, **OPTIONS)
-    assert result.ok, result.checks
-    [fault] = result.faults
-    assert fault.served_by != [fault.where]
-
-
 def test_an_isolated_leader_acknowledges_writes_that_are_lost(lab, tmp_path):
     result = lab.drill("split-brain", write=UNSAFE_WRITE, rejoin=REJOIN, evidence=tmp_path, **OPTIONS)
     assert [check.id for check in result.checks if check.status == "failed"] == ["drill.writes"]
+    assert result.faults[0].served_by != [result.faults[0].where]
     assert result.lost == len(result.faults[0].lost) == sum(result.requests.lost) > 0
 
 

@@ -1,7 +1,7 @@
 """The examples of docs/how-to/gallery.md: each weak form fails its drill, and each safe form passes it.
 
 The tests of a class share a lab, which remembers an override. So the form without one comes first.
-LABCTL_TEST_GALLERY_RUNS sets how often each single fault is drilled.
+LABCTL_TEST_GALLERY_RUNS sets how often each weakness and each cure is drilled.
 """
 
 import os
@@ -13,10 +13,10 @@ import pytest
 from labctl import Lab
 from tests.rig.driver import Driver
 
-pytestmark = pytest.mark.minutes(45)
-
 EXAMPLES = Path(__file__).parents[3] / "examples"
 RUNS = int(os.environ.get("LABCTL_TEST_GALLERY_RUNS", "1"))
+
+pytestmark = [pytest.mark.minutes(39), pytest.mark.timeout(1800 * RUNS)]
 
 
 @pytest.fixture(scope="class")
@@ -75,6 +75,14 @@ def assert_keeps_writes(result):
     assert result.acknowledged > 0
 
 
+def assert_survives_standard_failures(lab, drill):
+    """They include the fault that the weak form fails."""
+    for _ in range(RUNS):
+        result = drill(lab, "all")
+        assert rows_not_passed(result) == {}
+        assert_keeps_writes(result)
+
+
 def assert_moves(result):
     assert failures(result) == {}
     assert result.faults[0].served_by not in (None, [], result.rows[0].nodes)
@@ -86,11 +94,8 @@ class TestGalera:
     def test_lazy_flushing_loses_writes(self, start, fault):
         assert_loses_writes(fault(start(), "power-off", on="all"))
 
-    def test_flushing_each_commit_keeps_them(self, start, fault):
-        assert_keeps_writes(fault(start("safe.yaml"), "power-off", on="all"))
-
     def test_standard_failures(self, start, drill):
-        assert rows_not_passed(drill(start("safe.yaml"), "all")) == {}
+        assert_survives_standard_failures(start("safe.yaml"), drill)
 
 
 class TestEtcd:
@@ -100,7 +105,9 @@ class TestEtcd:
         assert_keeps_writes(fault(start(), "power-off", on="all"))
 
     def test_no_fsync_loses_them(self, start, fault):
-        assert_loses_writes(fault(start("no-fsync.yaml"), "power-off", on="all"))
+        result = fault(start("no-fsync.yaml"), "power-off", on="all")
+        assert_loses_writes(result)
+        assert result.lost > 10, "the power loss must follow a burst of writes"
 
 
 class TestRabbitmq:
@@ -109,11 +116,8 @@ class TestRabbitmq:
     def test_a_mirrored_queue_loses_messages(self, start, fault):
         assert_loses_writes(fault(start(), "cut", on="leader"), also=["drill.twice"])
 
-    def test_a_quorum_queue_keeps_them(self, start, fault):
-        assert_keeps_writes(fault(start("safe.yaml"), "cut", on="leader"))
-
     def test_standard_failures(self, start, drill):
-        assert rows_not_passed(drill(start("safe.yaml"), "all")) == {}
+        assert_survives_standard_failures(start("safe.yaml"), drill)
 
 
 class TestRedis:
@@ -122,11 +126,8 @@ class TestRedis:
     def test_an_isolated_primary_loses_writes(self, start, fault):
         assert_loses_writes(fault(start(), "cut", on="leader"))
 
-    def test_waiting_for_a_replica_keeps_them(self, start, fault):
-        assert_keeps_writes(fault(start("safe.yaml"), "cut", on="leader"))
-
     def test_standard_failures(self, start, drill):
-        assert rows_not_passed(drill(start("safe.yaml"), "all")) == {}
+        assert_survives_standard_failures(start("safe.yaml"), drill)
 
 
 class TestHaproxy:

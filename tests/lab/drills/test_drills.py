@@ -23,7 +23,7 @@ from tests.rig.outages import assert_the_same_outage
 from tests.rig.user import failed
 from tests.rig.web import healthy, serving
 
-pytestmark = pytest.mark.minutes(10)
+pytestmark = pytest.mark.minutes(8)
 
 LONG = 900.0  # s; a drill on a slow machine
 UNITS = "/etc/systemd/system"
@@ -64,6 +64,11 @@ def begin(lab: Driver, *words: str, until: str = "injecting fault 1 ") -> Begun:
     return process
 
 
+def report_of(process: Begun) -> dict[str, Any]:
+    """The JSON document among the messages of a drill that has ended."""
+    return json.loads(process.said[process.said.index("{\n") : process.said.rindex("}") + 1])
+
+
 def nothing_is_left(lab: Driver) -> None:
     assert not lab.paths.drill.exists()
     for node in ("node1", "node2"):
@@ -102,15 +107,6 @@ def test_a_failover_drill_loses_no_write(make_lab: MakeLab) -> None:
     assert_the_same_outage(Lab(lab.name), LOG, fault["gap"])
 
 
-def test_a_lab_without_disks(make_lab: MakeLab) -> None:
-    lab = make_lab("t-drill-bare")
-    lab.up("--nodes", "2", "--storage", "none")
-    told = drill(lab, "failover")
-    statuses = {check["id"]: check["status"] for check in told["checks"]}
-    assert statuses.pop("drill.writes") == "skipped"
-    assert set(statuses.values()) == {"passed"}
-
-
 def test_a_lab_without_a_cluster(make_lab: MakeLab) -> None:
     lab = make_lab("t-drill-bare")
     lab.up("--nodes", "2", "--until", "nodes")
@@ -133,8 +129,12 @@ def head_start(lab, node):
         lab.on(node, *device, "--delete-parameter", "pcmk_delay_base")
 
 
-def test_the_cluster_survives_faults_of_cts(pair: Driver) -> None:
-    assert failed(drill(pair, "cts", "--faults", "2", "--seed", "3")) == set()
+def test_the_cluster_survives_faults_of_cts_and_a_second_drill_is_refused(pair: Driver) -> None:
+    process = begin(pair, "cts", "--faults", "2", "--seed", "3", "--json")
+    second = labctl("drill", "failover", "--lab", pair.name, check=False)
+    assert process.end(LONG) == OK, process.said
+    assert failed(report_of(process)) == set()
+    refused(second, BUSY, "labctl drill cts")
 
 
 # While a drill shares the status, it notes the cgroup of each watcher that calls it.
@@ -194,7 +194,7 @@ def test_a_write_that_was_lost_is_told(pair: Driver) -> None:
 
     wait_until("a node to overwrite it", overwritten, timeout=TIMEOUT)
     assert process.end(LONG) == FAILED
-    told = json.loads(process.said[process.said.index("{\n") :])
+    told = report_of(process)
     assert failed(told) == {"drill.writes"}
     assert told["lost"] == 1
 
@@ -211,7 +211,7 @@ def test_a_service_that_somebody_starts_a_second_time_is_told(pair: Driver) -> N
         for node in ("node1", "node2"):
             pair.on(node, "systemctl", "start", "sleeper@one", check=False)
         assert process.end(LONG) == FAILED
-        told = json.loads(process.said[process.said.index("{\n") :])
+        told = report_of(process)
         assert "drill.twice" in failed(told)
         assert told["faults"][0]["twice"][0]["resource"] == "sleeper"
     finally:
@@ -234,7 +234,7 @@ def test_an_interrupted_drill_tells_what_it_knows(pair: Driver, number: signal.S
     process = begin(pair, "failover", "--json")
     process.signal(number)
     assert process.end(LONG) == INTERRUPTED
-    assert json.loads(process.said[process.said.index("{\n") : process.said.rindex("}") + 1])["interrupted"]
+    assert report_of(process)["interrupted"]
     assert json.loads(labctl("fault", "list", "--lab", pair.name, "--json").stdout)["active"] == []
     nothing_is_left(pair)
 
@@ -246,12 +246,6 @@ def test_the_next_call_clears_away_after_a_killed_drill(pair: Driver, words: tup
     labctl(*words, "--lab", pair.name, timeout=LONG)
     pair.up()  # a node may have been off
     nothing_is_left(pair)
-
-
-def test_one_drill_at_a_time(pair: Driver) -> None:
-    process = begin(pair, "failover")
-    refused(labctl("drill", "failover", "--lab", pair.name, check=False), BUSY, "labctl drill failover")
-    assert process.end(LONG) == OK
 
 
 def test_no_fault_slips_in_while_a_drill_examines_the_lab(pair):

@@ -184,7 +184,10 @@ def test_the_test_service_runs_in_an_opt_in_cluster(shop):
     )
     try:
         before = shop.on("node1", "cibadmin", "--query", "--scope=configuration").stdout
-        assert statuses(drill(shop, "failover"))["drill.answers"] == "passed"
+        found = statuses(drill(shop, "failover"))
+        assert found.pop("drill.writes") == "skipped", "the lab has no shared disks"
+        assert found["drill.answers"] == "passed"
+        assert set(found.values()) == {"passed"}, found
         assert shop.on("node1", "cibadmin", "--query", "--scope=configuration").stdout == before
     finally:
         shop.on("node1", "crm_attribute", "--name", "symmetric-cluster", "--delete")

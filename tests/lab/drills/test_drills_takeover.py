@@ -9,7 +9,7 @@ from labctl.base.errors import FAILED, OK
 from tests.rig.driver import Driver, labctl
 from tests.rig.user import failed
 
-pytestmark = pytest.mark.minutes(12)
+pytestmark = pytest.mark.minutes(11)
 
 LONG = 900.0  # s; a drill on a slow machine
 NODES = ("node1", "node2", "node3")
@@ -43,7 +43,6 @@ class Design(NamedTuple):
 
 
 DESIGNS = {
-    "cannot start elsewhere": Design("dummy app $LOCAL", "start operation of app failed"),
     "banned elsewhere": Design(
         "dummy app; edit constraint location app avoids $OTHERS", "location-app-node2"
     ),

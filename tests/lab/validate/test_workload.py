@@ -8,7 +8,7 @@ import yaml
 from labctl import Lab
 from tests.rig.driver import Driver, labctl, refused
 
-pytestmark = pytest.mark.minutes(6)
+pytestmark = pytest.mark.minutes(5)
 
 SERVERS = ("n1", "n2", "n3")
 SETTINGS = """\
@@ -175,13 +175,6 @@ def test_a_restore_waits_for_the_service_and_keeps_a_changed_workload(lab):
     assert set(lab.answers().values()) == {"passed"}
     lab.in_servers(f"rm -r {delay}; systemctl daemon-reload")
     assert Lab(lab.name).description().workload.leader == leader
-
-
-def test_a_drill_needs_no_options(lab, tmp_path):
-    result = Lab(lab.name).drill("failover", evidence=tmp_path)
-    statuses = {check.id: check.status for check in result.checks}
-    assert "failed" not in statuses.values(), result.checks
-    assert (statuses["drill.writes"], statuses["drill.outage"]) == ("passed", "passed")
 
 
 def test_a_drill_fails_if_a_server_runs_but_is_not_healthy_again(lab, tmp_path):

@@ -16,7 +16,7 @@ from tests.rig.broken_families import NO_AGENT, SECONDS, stages, up
 from tests.rig.driver import TIMEOUT, Driver, labctl, refused
 from tests.rig.host_snapshot import of_the_lab
 
-pytestmark = pytest.mark.minutes(13)
+pytestmark = pytest.mark.minutes(11)
 
 NO_LOGIN = "sed -i '1i account requisite pam_deny.so' /etc/pam.d/sshd"
 NO_BOOT = "ln -sf /bin/false /sbin/init"
@@ -97,13 +97,14 @@ def test_an_explicit_family_fails_and_is_not_replaced(family, check, fault):
     assert not any(verdict.passed for verdict in verdicts.load_all())
 
 
-def test_a_failed_unit_that_the_lab_does_not_need_is_a_warning(family):
-    family("noisy", FAILING_UNIT.format("unrelated"))
+def test_failed_units_that_the_lab_does_not_need_are_a_warning(family):
+    """One fails at boot. The other is the service of a timer, and fails only offline."""
+    family("noisy", FAILING_UNIT.format("unrelated") + TIMER_THAT_NEEDS_A_NETWORK)
     family("works")
     (note,) = up("t-noisy")["notes"]
-    assert "unrelated.service" in note
+    assert "refresh.service, unrelated.service" in note
     assert [(verdict.passed, verdict.tolerated_units) for verdict in verdicts.load_all()] == [
-        (True, ("unrelated.service",))
+        (True, ("refresh.service", "unrelated.service"))
     ]
     lab = Driver("t-noisy")
     status = lab.json("status")
@@ -115,14 +116,8 @@ def test_a_failed_unit_that_the_lab_does_not_need_is_a_warning(family):
 
     lab("exec", "node1", "--", "systemd-run", "--wait", "--unit=mine", "false", check=False)
     assert lab.failed_checks() == [("node.units", "node1")]
+    lab("exec", "node1", "--", "systemctl", "reset-failed", "mine")
 
-
-def test_a_timer_that_fails_offline_is_found_and_leaves_the_lab_healthy(family):
-    family("timed", TIMER_THAT_NEEDS_A_NETWORK)
-    (note,) = up("t-timed")["notes"]
-    assert "refresh.service" in note
-    assert [verdict.tolerated_units for verdict in verdicts.load_all()] == [("refresh.service",)]
-    lab = Driver("t-timed")
     lab("exec", "node1", "--", "sh", "-c", "ip route del default; ! systemctl start refresh.service")
     units = [check for check in lab.json("validate", check=False)["checks"] if check["id"] == "node.units"]
     assert {check["status"] for check in units} == {"passed"}

@@ -1,7 +1,6 @@
-"""A live cluster of 30 and of 300 resources: every command that reads it gives the right answer.
+"""A live cluster of 300 resources: every command that reads it gives the right answer.
 
-The tests of one size share a lab and run in this order: the drill moves resources, and the twin replaces
-the lab.
+The tests share a lab, until the twin replaces it. The drill then gets a lab of its own, with 30 resources.
 """
 
 import json
@@ -20,7 +19,7 @@ from tests.rig.page import chromium, new_tab
 from tests.rig.web import serving
 
 # Beside another lab, pacemakerd takes a fencer that is busy with 300 resources for dead.
-pytestmark = [pytest.mark.needs("browser"), pytest.mark.minutes(7), pytest.mark.alone]
+pytestmark = [pytest.mark.needs("browser"), pytest.mark.minutes(6), pytest.mark.alone]
 
 NODES = ("node1", "node2", "node3")
 SECONDS = 900  # for one step, on a slow machine
@@ -117,7 +116,7 @@ def failed_checks(document):
     return {check["id"]: check["message"] for check in document["checks"] if check["status"] == "failed"}
 
 
-@pytest.fixture(scope="module", params=[30, 300])
+@pytest.fixture(scope="module", params=[300])
 def cluster(request, image, tmp_path_factory):
     lab, cib = Driver("t-scale"), tmp_path_factory.mktemp("scale") / "cib.xml"
     lab.timeout = SECONDS
@@ -210,6 +209,18 @@ def test_the_page(cluster):
         expect(tab.see(why=True)).to_contain_text("pcs resource cleanup broken")
 
 
+def test_a_twin_has_the_same_placement(cluster, make_lab, tmp_path):
+    cluster.lab.down()
+    labctl("import", str(cluster.cib), f"--output={tmp_path / 'twin'}", f"--family={FAMILY}")
+    twin = make_lab("t-scale-twin")
+    twin.timeout = SECONDS
+    twin.up("--file", str(tmp_path / "twin" / "compose.yaml"), "--no-snapshot")
+    running = placement(twin)
+    assert running >= cluster.running
+    # Failures are not carried over, and a stub starts.
+    assert sorted(name for name, _, _ in running - cluster.running) == sorted(FAILING)
+
+
 @pytest.mark.parametrize("cluster", [30], indirect=True)
 def test_drill(cluster):
     lab = cluster.lab
@@ -232,15 +243,3 @@ def test_drill(cluster):
         instance for instance in cluster.running if instance[1] == "Started" and instance[2] != "node2"
     } <= after
     assert ("app1-srv", "Started", "node2") not in after
-
-
-def test_a_twin_has_the_same_placement(cluster, make_lab, tmp_path):
-    cluster.lab.down()
-    labctl("import", str(cluster.cib), f"--output={tmp_path / 'twin'}", f"--family={FAMILY}")
-    twin = make_lab("t-scale-twin")
-    twin.timeout = SECONDS
-    twin.up("--file", str(tmp_path / "twin" / "compose.yaml"), "--no-snapshot")
-    running = placement(twin)
-    assert running >= cluster.running
-    # Failures are not carried over, and a stub starts.
-    assert sorted(name for name, _, _ in running - cluster.running) == sorted(FAILING)

@@ -196,13 +196,6 @@ def test_a_node_without_power_stays_off(lab: Driver) -> None:
     lab.await_restart("node3", before)
 
 
-def test_a_node_crashes(lab: Driver) -> None:
-    before = lab.started("node2")
-    inject(lab, "crash", "node2")
-    assert active(lab.paths) == ()
-    lab.await_restart("node2", before)
-
-
 SERVER = """
 import socket, time
 connection, _ = socket.create_server(('', 5998)).accept()
@@ -230,6 +223,7 @@ def end_node2(lab: Driver, way: str) -> None:
         lab.on("node1", "stonith_admin", "--reboot", f"node2{FQDN}")
     elif way == "crash":
         inject(lab, "crash", "node2")
+        assert active(lab.paths) == (), "a crash leaves nothing to heal"
     else:
         lab("power", "cycle", "node2")
 

@@ -18,7 +18,7 @@ from tests.rig.driver import LABCTL, TIMEOUT, Begun, Driver, labctl, refused
 from tests.rig.fault_contract import *  # noqa: F403  the tests themselves
 from tests.rig.fault_contract import fault, heard_by_client, inject, tables
 
-pytestmark = pytest.mark.minutes(11)
+pytestmark = pytest.mark.minutes(10)
 
 
 def test_a_clock_of_its_own_has_only_a_machine(lab: Driver) -> None:

@@ -95,6 +95,7 @@ class TestLearner:
         assert phases[:2] == ["detect", "fence"]
         assert "start" in phases
         assert float(failover.get_attribute("data-seconds")) > 0
+        tab.see(bar="outage")
         tab.assert_accessible()
 
         tab.see(node=first, state="online")

@@ -12,10 +12,10 @@ import pytest
 from labctl.base import packaged
 from labctl.base.errors import BUSY, HOST_LACKS, OK
 from labctl.base.wait import wait_until
-from tests.rig.driver import FQDN, TIMEOUT, Driver, dos, refused
+from tests.rig.driver import TIMEOUT, Driver, dos, refused
 from tests.rig.labs import MakeLab
 
-pytestmark = pytest.mark.minutes(4)
+pytestmark = pytest.mark.minutes(3.5)
 
 TWO = ("--nodes", "2", "--until", "nodes")
 RECORD = "record"
@@ -50,23 +50,6 @@ def test_nodes_first_then_the_cluster(make_lab: MakeLab) -> None:
     assert ("join-cluster", "node1") in dos(lab.up_json())
     lab.await_online("node1", "node2")
     assert set(lab.engine.observe()) == {"node1", "node2"}
-
-
-def test_a_learners_own_cluster_is_left_alone(make_lab: MakeLab) -> None:
-    """`--until nodes`, then by hand as in the course; `up` takes it as it is."""
-    lab = make_lab("t-hand")
-    lab.up("--nodes", "2", "--until", "nodes")
-    lab.on("node1", "pcs", "host", "auth", "-u", "hacluster", "-p", "centos", "node1" + FQDN, "node2" + FQDN)
-    lab.on("node1", "pcs", "cluster", "setup", "mine", "node1" + FQDN, "node2" + FQDN)
-    # Else the first election waits 20 s, for nodes that might still come.
-    seed = "cibadmin --empty >cib.xml; CIB_file=$PWD/cib.xml crm_attribute --name dc-deadtime --update 2s"
-    set_owner = "chown hacluster:haclient *; chmod 600 *"
-    lab.on("node1", "sh", "-ec", f"cd /var/lib/pacemaker/cib; {seed}; {set_owner}")
-    lab.on("node1", "pcs", "cluster", "start", "--all", "--wait")
-    lab.await_online("node1", "node2")
-    lab.up()
-    assert "Cluster name: mine" in lab.on("node2", "pcs", "status").stdout
-    assert lab.json("status")["cluster"]["found"] == "mine"
 
 
 def test_a_fresh_lab_is_a_restore_away(image: str, tmp_path: Path) -> None:

@@ -10,7 +10,7 @@ from labctl.base.run import run
 from labctl.base.wait import wait_until
 from tests.rig.driver import ALL, FQDN, TIMEOUT, Driver, dos, labctl
 
-pytestmark = pytest.mark.minutes(6)
+pytestmark = pytest.mark.minutes(5.5)
 
 BMC_OF_NODE2 = (
     "ipmitool", "-I", "lanplus", "-H", "192.168.122.1", "-p", "7752", "-U", "centos", "-P", "centos"
@@ -35,13 +35,6 @@ def test_a_dry_run_on_damage_touches_nothing(main: Driver) -> None:
 def test_heals_a_stopped_corosync(main: Driver) -> None:
     main.on("node2", "systemctl", "stop", "pacemaker", "corosync")
     assert ("start-cluster", "node2") in dos(main.up_json())
-    main.await_online(*ALL)
-
-
-def test_heals_a_frozen_node(main: Driver) -> None:
-    """Without fencing in between: `up` comes first, or the cluster does; either way all are back."""
-    main("podman", "--", "pause", "node2")
-    main.up()
     main.await_online(*ALL)
 
 

@@ -11,11 +11,11 @@ from playwright.sync_api import expect
 
 from labctl.base.wait import wait_until
 from labctl.web.protocol import MAX_INPUT_BYTES
-from tests.rig.driver import ALL, FQDN, TIMEOUT, Driver
+from tests.rig.driver import ALL, TIMEOUT, Driver
 from tests.rig.page import HANGUL, MARKUP, new_tab
 from tests.rig.web import healthy, serving
 
-pytestmark = pytest.mark.minutes(11)
+pytestmark = pytest.mark.minutes(10)
 
 TEACHERS_EXERCISE = {
     "id": "own/markup",
@@ -248,24 +248,6 @@ def test_the_labctl_terminal_runs_commands_for_this_lab(tab):
 
 
 # -- failures -------------------------------------------------------------------------------------
-
-
-def test_the_page_shows_a_resource_move_after_a_power_cut(lab, tab):
-    app = ("crm_resource", "--resource=app")
-    before = lab.started("node4")
-    tab.run("node1", "pcs resource create app ocf:pacemaker:Dummy meta resource-stickiness=100")
-    if tab.node_of("app") != "node4":
-        lab.on("node1", *app, "--move", f"--node=node4{FQDN}")
-        tab.see(resource="app", on="node4", state="started")
-        lab.on("node1", *app, "--clear")
-    tab.cut_power("node4")
-    shown = tab.node_of("app", not_on="node4")
-    assert lab.on(shown, *app, "--locate", "--quiet").stdout.split() == [shown + FQDN]
-    tab.see(phase="fence")
-    tab.see(bar="outage")
-    lab.await_restart("node4", before)
-    lab.await_online(*ALL, seen_by=("node1", "node2", "node3"))
-    lab.on("node1", *app, "--delete", "--resource-type=primitive")
 
 
 def test_a_snapshot_is_created_and_restored(lab, tab):

@@ -13,7 +13,7 @@ from tests.rig.driver import Driver
 from tests.rig.mutations import sample
 from tests.rig.releases import SEED
 
-pytestmark = pytest.mark.minutes(12)
+pytestmark = pytest.mark.minutes(11)
 
 COUNT = os.environ.get("LABCTL_TEST_MUTATIONS", "12")
 MUTATIONS = sample(IN_DEFAULT_LAB, None if COUNT == "all" else int(COUNT), SEED)
@@ -40,7 +40,7 @@ def has_nothing_to_do(env, exercise, step):
 @pytest.mark.parametrize("mutation", MUTATIONS, ids=lambda mutation: mutation.id)
 def test_a_mutated_solution_fails(lab, mutation):
     exercise = mutation.exercise
-    lab("exercise", exercise.word, "--reset", timeout=course_timeout(lab))
+    lab("exercise", exercise.word, "--reset", "--no-save", timeout=course_timeout(lab))
     env = place(lab)
     await_pcsd_everywhere(env)
     position, dropped = mutation.dropped or (0, None)

@@ -9,10 +9,11 @@ from labctl.pacemaker.cib.building import primitive
 from labctl.pacemaker.cib.elements import ResourceAgent
 
 pytestmark = [
-    pytest.mark.minutes(2),
+    pytest.mark.minutes(1.5),
     pytest.mark.usefixtures("image"),
     pytest.mark.lab(nodes=2, storage="none"),
 ]
+readonly = pytest.mark.lab(readonly=True)
 
 AGENTS = "/usr/lib/ocf/resource.d"
 NOT_INSTALLED, NOT_RUNNING = 5, 7
@@ -50,6 +51,15 @@ def sh(lab, script):
     return lab.node("node1").run("sh", "-c", script, check=False)
 
 
+@readonly
+def test_the_images_own_services_stay_disabled_when_their_packages_are_updated(lab):
+    """A package's script enables a unit if this command succeeds (deb-systemd-helper(1p))."""
+    helper = "DPKG_MAINTSCRIPT_PACKAGE=test deb-systemd-helper --quiet was-enabled"
+    units = "apache2 mariadb nfs-server multipathd"
+    assert sh(lab, f"for unit in {units}; do {helper} $unit.service && echo $unit; done").stdout == ""
+
+
+@readonly
 def test_agents_that_need_a_kernel_refuse_to_start_and_stop_cleanly(lab):
     names = {*FURTHER_AGENTS, *(name for feature in FEATURES for name in feature.agents)}
     agents = [path for path in sh(lab, f"ls {AGENTS}/*/*").stdout.split() if path.rpartition("/")[2] in names]
@@ -102,10 +112,3 @@ def test_a_later_service_follows_the_distributions_preset(lab):
     preset = "/usr/lib/systemd/system-preset/50-sample.preset"
     sh(lab, f"printf '{unit}' >/usr/lib/systemd/system/sample.service; echo enable sample.service >{preset}")
     assert sh(lab, "systemctl preset sample; systemctl is-enabled sample").stdout.strip() == "enabled"
-
-
-def test_the_images_own_services_stay_disabled_when_their_packages_are_updated(lab):
-    """A package's script enables a unit if this command succeeds (deb-systemd-helper(1p))."""
-    helper = "DPKG_MAINTSCRIPT_PACKAGE=test deb-systemd-helper --quiet was-enabled"
-    units = "apache2 mariadb nfs-server multipathd"
-    assert sh(lab, f"for unit in {units}; do {helper} $unit.service && echo $unit; done").stdout == ""

@@ -33,6 +33,8 @@ TEACHERS_EXERCISE = {
             "task": 1,
             "on": "node1",
             "run": f"test -e /root/done || ! echo '{MARKUP}'",
+            "found": {"en": "it has printed"},
+            "quote": "<img.*",
             "point": {"en": MARKUP},
             "look": "labctl exec node1 -- ls /root",
         }

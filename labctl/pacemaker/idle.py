@@ -39,13 +39,13 @@ NO_ACTIONS = """crm_simulate --live-check --simulate --output-as=xml 2>/dev/null
 # With a placement-strategy, a finished transition can leave a state that the scheduler would rebalance. The
 # controller does not ask it before the next event, so such moves count only if the DC begins them.
 _STRATEGY = '//crm_config/*/nvpair[@name="placement-strategy" and @value!="default"]'
-MAY_REBALANCE = f"[ $? = 2 ] && cibadmin --query --xpath '{_STRATEGY}' >/dev/null 2>&1"
-REBALANCING = 3  # an exit code of AT_REST
-# Succeeds if the cluster is idle, and exits with REBALANCING if only time can tell. The simulation copies the
-# CIB for each action, which takes minutes in a large transition, so it runs only if the DC is idle.
-AT_REST = (
-    f"{DC_IDLE} || exit 1; {NO_ACTIONS} || {{ {MAY_REBALANCE} && exit {REBALANCING}; exit 1; }}; {DC_IDLE}"
-)
+_HAS_STRATEGY = f"cibadmin --query --xpath '{_STRATEGY}' >/dev/null 2>&1"
+REBALANCING = 3
+# Exits the shell if the scheduler has actions: with REBALANCING if only time can tell, and otherwise with 1.
+EXIT_IF_ACTIONS = f"{NO_ACTIONS} || {{ [ $? = 2 ] && {_HAS_STRATEGY} && exit {REBALANCING}; exit 1; }}"
+# Succeeds if the cluster is idle. The simulation copies the CIB for each action, which takes minutes in a
+# large transition, so it runs only if the DC is idle.
+AT_REST = f"{DC_IDLE} || exit 1; {EXIT_IF_ACTIONS}; {DC_IDLE}"
 
 
 def transition_delay(properties: Mapping[str, str]) -> float:

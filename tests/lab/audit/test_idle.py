@@ -6,7 +6,7 @@ import pytest
 
 from labctl.api.common.sandbox import pacemaker_sandbox
 from labctl.base.context import Context
-from labctl.pacemaker.idle import MAY_REBALANCE, NO_ACTIONS
+from labctl.pacemaker.idle import EXIT_IF_ACTIONS, NO_ACTIONS, REBALANCING
 from tests.rig.cib_states import cib, group, location, node, primitive, result
 from tests.rig.stopped_cases import STOPPED, app
 
@@ -62,6 +62,6 @@ def test_only_actions_that_can_run_count(image, case):
 def test_only_moves_under_a_placement_strategy_may_be_a_rebalancing(image, properties, more, may_rebalance):
     root = cib(app(), location("app", "n2", 100), node("n1", result("app")), node("n2"), *more, **properties)
     sandbox = pacemaker_sandbox(Context(), image.rpartition(":")[2])
-    script = f"cat >cib; export CIB_file=cib; {NO_ACTIONS}; {MAY_REBALANCE}"
+    script = f"cat >cib; export CIB_file=cib; {EXIT_IF_ACTIONS}"
     found = sandbox.run(["sh", "-c", script], stdin=ET.tostring(root, "unicode"), timeout=60, check=False)
-    assert found.ok is may_rebalance
+    assert (found.rc == REBALANCING) is may_rebalance

@@ -5,8 +5,8 @@ from __future__ import annotations
 import os
 from collections.abc import Sequence
 from pathlib import Path
-from statistics import median
 
+from ci.benchmarks import bench_table
 from ci.benchmarks.bench_subject import Subject
 from labctl.base.run import run
 
@@ -59,14 +59,10 @@ def _flush(subject: Subject, directory: Path) -> None:
 
 
 def table(rounds: Sequence[Round], commit: str) -> str:
-    """The medians, and the ratios within each round; Markdown."""
-    lines = [
-        f"| copy | {commit} | this | ratio | range | goal |",
-        "| --- | ---: | ---: | ---: | ---: | ---: |",
-    ]
+    """The ratios, each taken within one round, and the seconds."""
+    rows = []
     for name in rounds[0]:
-        other, this = (median(figures[name][side] for figures in rounds) for side in ("other", "this"))
-        ratios = [figures[name]["this"] / figures[name]["other"] for figures in rounds]
-        spread = f"{min(ratios):.2f} to {max(ratios):.2f}"
-        lines.append(f"| {name} | {other:.2f} s | {this:.2f} s | {median(ratios):.2f} | {spread} | {GOAL} |")
-    return "\n".join(lines)
+        other, this = ([figures[name][side] for figures in rounds] for side in ("other", "this"))
+        ratios = [mine / theirs for mine, theirs in zip(this, other, strict=True)]
+        rows.append([*bench_table.goal_row(name, ratios, GOAL), *map(bench_table.spread, (other, this))])
+    return bench_table.table([*bench_table.GOAL_HEAD, f"seconds of {commit}", "seconds of this"], rows)

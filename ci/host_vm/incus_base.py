@@ -12,7 +12,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from root_filesystem import BUILD_SECONDS, EARLY_FILES, SUITE, share_network, write_files
+from root_filesystem import BUILD_SECONDS, EARLY_FILES, install_debian, share_network, write_files
 
 from labctl.base import run
 from labctl.base.text import ProgressCallback
@@ -24,8 +24,9 @@ from labctl.host.namespaces import PRIVATE, unshare
 METADATA, DISK = "metadata.tar", "disk.qcow2"
 PACKAGES = (
     "linux-image-amd64 initramfs-tools zstd systemd-sysv systemd-boot-efi dbus udev kmod procps incus-agent"
-    " systemd-repart e2fsprogs dosfstools mtools"
+    " systemd-repart e2fsprogs dosfstools mtools ca-certificates"
 )
+DISK_MODULES = {"usr/share/initramfs-tools/modules.d/incus": "virtio_scsi\nsd_mod\n"}  # for Incus's root disk
 # host_machine.py gives the reasons for the last three.
 KERNEL_ARGUMENTS = "root=PARTLABEL=root rw console=ttyS0 mitigations=off norandmaps clearcpuid=cx16"
 FILES = {
@@ -60,7 +61,8 @@ def make(directory: Path, say: ProgressCallback) -> None:
     directory.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(dir="/var/tmp") as scratch:
         tree = Path(scratch, "tree")
-        _install_debian(tree)
+        install_debian(tree, "apt", PACKAGES, EARLY_FILES | DISK_MODULES)
+        share_network(tree)
         _unpack_labctl(tree)
         write_files(tree, FILES)
         chroot = [*unshare(*PRIVATE), "chroot", str(tree), "sh", "-ec", SET_UP]
@@ -71,18 +73,6 @@ def make(directory: Path, say: ProgressCallback) -> None:
         metadata.write_text(json.dumps({"architecture": "x86_64", "creation_date": int(time.time())}))
         with tarfile.open(directory / METADATA, "w") as archive:
             archive.add(metadata, metadata.name)
-
-
-def _install_debian(tree: Path) -> None:
-    early = tree.with_name("early")
-    modules = {"usr/share/initramfs-tools/modules.d/incus": "virtio_scsi\nsd_mod\n"}  # Incus's root disk
-    write_files(early, EARLY_FILES | modules)
-    options = ["--variant=apt", "--dpkgopt=force-unsafe-io", f"--setup-hook=sync-in {early} /"]
-    run.run(
-        [*unshare(*PRIVATE), "mmdebstrap", *options, f"--include={PACKAGES} ca-certificates", SUITE, tree],
-        timeout=BUILD_SECONDS,
-    )
-    share_network(tree)
 
 
 def _unpack_labctl(tree: Path) -> None:

@@ -127,19 +127,25 @@ def copy_clone(destination: str, *options: str) -> None:
 
 def _install_packages(tree: Path, say: ProgressCallback, *, rebuild: bool) -> None:
     packages = " ".join(shlex.split((HERE / "packages.txt").read_text(), comments=True))
-    stamp, early = tree.with_name("system.of"), tree.with_name("early")
+    stamp = tree.with_name("system.of")
     if not rebuild and stamp.is_file() and stamp.read_text() == f"{SUITE} {packages}":
         return
     say("installing the system's packages")
     stamp.unlink(missing_ok=True)
     shutil.rmtree(tree, ignore_errors=True)
-    write_files(early, EARLY_FILES)
+    install_debian(tree, "minbase", packages, EARLY_FILES)
+    stamp.write_text(f"{SUITE} {packages}")
+
+
+def install_debian(tree: Path, variant: str, packages: str, early_files: Mapping[str, str]) -> None:
+    """Create the tree with mmdebstrap(1). early_files: these exist before the first package is installed."""
+    early = tree.with_name("early")
+    write_files(early, early_files)
     # fmt: off
-    run.run([*unshare(*PRIVATE), "mmdebstrap", "--variant=minbase", "--dpkgopt=force-unsafe-io",
+    run.run([*unshare(*PRIVATE), "mmdebstrap", f"--variant={variant}", "--dpkgopt=force-unsafe-io",
              f"--setup-hook=sync-in {shlex.quote(str(early))} /", f"--include={packages}", SUITE, tree],
             timeout=BUILD_SECONDS)
     # fmt: on
-    stamp.write_text(f"{SUITE} {packages}")
 
 
 def write_files(tree: Path, files: Mapping[str, str]) -> None:

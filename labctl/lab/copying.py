@@ -70,9 +70,8 @@ class FileCopy:
         Raises CommandFailed, TimedOut; BrokenPipeError if the reader of the standard output has gone.
         """
         if (self.source.is_stream and not sys.__stdin__) or (self.target.is_stream and not sys.__stdout__):
-            raise self._failed(
-                os.strerror(errno.EBADF)
-            )  # it was closed, and another file may have its number
+            # It was closed, and another file may have its number.
+            raise self._failed(os.strerror(errno.EBADF))
         if self.source.is_stream:
             with self._receiver(name=None) as receiver:
                 self._deliver(0, receiver.pipe)
@@ -135,26 +134,20 @@ class FileCopy:
         """Pass the source's data on, and wait for the receiver's end. Returns False if that came first."""
         is_source_read = False
         with contextlib.suppress(BrokenPipeError, ConnectionResetError):
-            if self.source.is_stream:  # splice(2) cannot read every kind of file
-                while data := self._read(source, unless_closed=receiver.fileno()):
-                    self._write(receiver.fileno(), data)
-            else:
-                self._splice(source, receiver.fileno())
+            self._relay(source, receiver.fileno())
             is_source_read = True
             receiver.end_input()
         while self._read(receiver.fileno()):
             pass
         return is_source_read
 
-    def _splice(self, source: int, sink: int) -> None:
-        """Pass all data between two sockets without copying it. Raises BrokenPipeError if the sink closes."""
+    def _relay(self, source: int, sink: int) -> None:
+        """Pass all data to a socket, through a pipe. Raises BrokenPipeError if the socket closes."""
         pipe_out, pipe_in = os.pipe()
         with open(pipe_out, "rb"), open(pipe_in, "wb"):  # noqa: PTH123 (this closes them)
             fcntl.fcntl(pipe_in, fcntl.F_SETPIPE_SZ, CHUNK_BYTES)
             while source in self._wait({source: select.POLLIN, sink: select.POLLHUP}):
-                waiting = 0
-                with contextlib.suppress(ConnectionResetError):  # the command has ended
-                    waiting = os.splice(source, pipe_in, CHUNK_BYTES)
+                waiting = self._fill(pipe_in, source)
                 if not waiting:
                     return
                 while waiting:
@@ -164,23 +157,22 @@ class FileCopy:
                         self._wait({sink: select.POLLOUT})
         raise BrokenPipeError
 
-    def _read(self, source: int, *, unless_closed: int | None = None) -> bytes:
-        """Return the next data; nothing at the end. Raises BrokenPipeError if that socket closes first."""
-        watched = {source: select.POLLIN} | ({} if unless_closed is None else {unless_closed: select.POLLHUP})
-        if source not in self._wait(watched):
-            raise BrokenPipeError
+    def _fill(self, pipe: int, source: int) -> int:
+        """Move the source's next data into the empty pipe, and return its size; 0 at the end."""
+        if self.source.is_stream:  # splice(2) saves a copy, but cannot read every kind of file
+            return os.write(pipe, self._read(source))
+        try:
+            return os.splice(source, pipe, CHUNK_BYTES)
+        except ConnectionResetError:  # the command has ended
+            return 0
+
+    def _read(self, source: int) -> bytes:
+        """Return the next data; nothing at the end."""
+        self._wait({source: select.POLLIN})
         try:
             return os.read(source, CHUNK_BYTES)
         except OSError:  # the command has left input unread, or the standard input is unreadable
             return b""
-
-    def _write(self, sink: int, data: bytes) -> None:
-        unwritten = memoryview(data)
-        while unwritten:
-            try:
-                unwritten = unwritten[os.write(sink, unwritten) :]
-            except BlockingIOError:
-                self._wait({sink: select.POLLOUT})
 
     def _wait(self, events: dict[int, int]) -> set[int]:
         """Return the descriptors that are ready. Raises TimedOut, Interrupted."""

@@ -2,6 +2,7 @@
 
 import io
 import os
+import socket
 import stat
 import sys
 import tarfile
@@ -138,6 +139,31 @@ def test_a_file_keeps_its_owner_and_gains_no_rights(cp, here):
 def test_a_file_of_proc_has_its_content(here):
     assert run(["cp", "node1:/proc/version", "."]) == OK
     assert (here / "version").read_text() == Path("/proc/version").read_text()
+
+
+@pytest.fixture
+def set_standard_input():
+    original = os.dup(0)
+    yield lambda file: os.dup2(file.fileno(), 0)
+    os.dup2(original, 0)
+    os.close(original)
+
+
+def test_the_standard_input_may_be_a_large_archive(here, set_standard_input):
+    content = os.urandom(3_000_000)
+    (here / "archive").write_bytes(archive_of(("large", content)))
+    with (here / "archive").open("rb") as archive:
+        set_standard_input(archive)
+    assert run(["cp", "-", f"node1:{here}/directory"]) == OK
+    assert contents(here / "directory") == {"large": content}
+
+
+def test_a_refused_copy_does_not_wait_for_the_end_of_the_standard_input(here, set_standard_input):
+    reader, writer = socket.socketpair()
+    with reader, writer:
+        set_standard_input(reader)
+        writer.sendall(b"no archive" * 2000)
+        assert run(["cp", "-", f"node1:{here}/directory"]) == FAILED
 
 
 def test_the_standard_output_gets_an_archive_or_the_content(here, capfdbinary):

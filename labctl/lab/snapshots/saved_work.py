@@ -14,7 +14,7 @@ from labctl.base.stored_file import StoredFile
 from labctl.lab.snapshots import metadata, snapshot, undo
 from labctl.labfile.sections import Frozen
 
-PREFIX = "unfinished-"
+PREFIX = snapshot.WORK_PREFIX
 LABEL = "work.json"
 FORMAT = 2  # adds `only_typed`
 

@@ -84,6 +84,9 @@ NOTES = (
     BY_UP, BY_COURSE, BEFORE_UP, BEFORE_RESTORE, BETWEEN_RESTORES, WORK_ON_EXERCISE, WORK_ON_EXAM,
     BEFORE_DRILL, AFTER_FAILED_STEP, EXERCISE_START, Text("the lab before the course"),
 )  # fmt: skip
+WORK_PREFIX = "unfinished-"
+# These notes end in any words, so a user's note may match. They are labctl's only with such a name.
+PREFIX_BY_OPEN_NOTE: Mapping[str, str] = {WORK_ON_EXERCISE: WORK_PREFIX, EXERCISE_START: "start-"}
 
 
 def folder(paths: LabPaths, name: str) -> Path:
@@ -125,24 +128,21 @@ def automatic(paths: LabPaths, prefix: str, notes: Collection[str]) -> dict[str,
 
 def made_by_user(paths: LabPaths) -> list[str]:
     """Return the names of the snapshots that labctl has not taken by itself, and of the unreadable ones."""
-
-    def is_automatic(name: str) -> bool:
-        try:
-            return isinstance(recognised(load(paths, name).note, NOTES), Text)
-        except LabError:
-            return False
-
-    return [name for name in names(paths) if not is_automatic(name)]
+    return [name for name in names(paths) if not _automatic_note(paths, name)]
 
 
 def is_exercise_start(paths: LabPaths, name: str) -> bool:
     """Whether this is the prepared lab of an exercise, which labctl can prepare again."""
-    try:
-        return name.startswith("start-") and isinstance(
-            recognised(load(paths, name).note, [EXERCISE_START]), Text
-        )
-    except LabError:
-        return False
+    return _automatic_note(paths, name) == EXERCISE_START
+
+
+def _automatic_note(paths: LabPaths, name: str) -> str:
+    """Return the one of NOTES with which labctl has taken a snapshot; "" if it is a user's, or unreadable."""
+    with contextlib.suppress(LabError):
+        note = recognised(load(paths, name).note, NOTES)
+        if isinstance(note, Text) and name.startswith(PREFIX_BY_OPEN_NOTE.get(note.template, "")):
+            return note.template
+    return ""
 
 
 def free_space(paths: LabPaths) -> Text:

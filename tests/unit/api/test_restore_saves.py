@@ -221,6 +221,20 @@ def test_down_asks_about_a_damaged_snapshot_but_not_about_automatic_ones(lab, mo
     assert not lab.exists
 
 
+@pytest.mark.parametrize(
+    ("name", "note", "is_users"),
+    [
+        ("mine", "the start of my upgrade", True),
+        ("mine", "unfinished work on the database", True),
+        ("start-day1-x", "the start of day1/x", False),
+        ("unfinished-1", "unfinished work on day1/x", False),
+    ],
+)
+def test_a_users_note_may_begin_like_one_of_labctl(lab, name, note, is_users):
+    lab.create_snapshot(name, note=note)
+    assert snapshot.made_by_user(lab.paths) == ([name] if is_users else [])
+
+
 def test_a_scripts_down_is_an_order(lab):
     lab.create_snapshot("mine")
     assert run(["down"]) == OK

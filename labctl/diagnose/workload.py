@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
-from labctl.base.password_forms import passwords_in
+from labctl.base.password_forms import passwords_among
 from labctl.base.password_mask import PasswordMask
 from labctl.base.paths import for_lab
 from labctl.base.run import RunResult
@@ -59,9 +59,8 @@ def workload_requests(lab: LabSpec) -> list[WorkloadRequest]:
 
 def workload_mask(lab: LabSpec) -> PasswordMask:
     """Return a mask that knows the passwords in the commands, because their output may repeat one."""
-    commands = lab.workload.commands(OptionKind.CLIENT_COMMAND, OptionKind.SERVER_COMMAND).values()
-    passwords = {password for command in commands for password in passwords_in(command)}
-    return PasswordMask(passwords, [node.name for node in lab.nodes])
+    commands = lab.workload.commands(OptionKind.CLIENT_COMMAND, OptionKind.SERVER_COMMAND)
+    return PasswordMask(passwords_among(commands.items()), [node.name for node in lab.nodes])
 
 
 def check_workload(lab: LabSpec, answers: WorkloadAnswers, *, has_faults: bool) -> list[CheckResult]:
@@ -94,9 +93,8 @@ class _Judge:
         result = self._answers.results[request]
         if result is None or not result.ok:
             message = Text("The service does not answer: {answer}", answer=self._quoted(request))
-        elif request.key == "read" and first_non_number(
-            result.stdout
-        ):  # some clients exit with 0 after an error
+        elif request.key == "read" and first_non_number(result.stdout):
+            # Some clients exit with 0 after an error.
             message = Text(
                 "The service answers with more than numbers: {answer}", answer=self._quoted(request)
             )

@@ -7,6 +7,7 @@ import json
 
 from labctl.base.password_forms import passwords_among
 from labctl.base.paths import LabPaths
+from labctl.base.workload_options import OptionKind
 from labctl.lab.resolved import ResolvedLab
 from labctl.nodes.cluster.passwords import IMAGE_PASSWORD
 
@@ -20,12 +21,13 @@ def variables_of(record: ResolvedLab) -> list[tuple[str, str]]:
 
 
 def configured_passwords(record: ResolvedLab) -> set[str]:
-    """Return those of the accounts, BMCs and disks, and those in variables."""
+    """Return those of the accounts, BMCs and disks, and those in variables and the workload's commands."""
     lab = record.lab
     passwords = {*lab.credentials.model_dump().values(), lab.fencing.password}
     if chap := lab.storage.chap:
         passwords |= {chap.password, chap.mutual_password}
-    passwords |= passwords_among(variables_of(record))
+    commands = lab.workload.commands(OptionKind.CLIENT_COMMAND, OptionKind.SERVER_COMMAND)
+    passwords |= passwords_among([*variables_of(record), *commands.items()])
     return set(filter(None, passwords)) - {IMAGE_PASSWORD}  # the default is documented
 
 

@@ -20,6 +20,7 @@ from labctl.base.errors import LabError
 from labctl.base.run import RunResult
 from labctl.guest.scripts import collect_files
 from labctl.lab import resolved
+from labctl.labfile.workload import Workload
 from labctl.nodes import fault_history
 from labctl.nodes.cluster import secrets
 from labctl.pacemaker.cib.elements import parse_xml
@@ -158,16 +159,16 @@ def test_the_labs_own_passwords_and_keys_are_masked(running_lab, tmp_path):
     paths = Lab("x").paths
     record = resolved.load(paths)
     fencing = record.lab.fencing.model_copy(update={"password": "bmc-word"})
-    resolved.save(
-        paths, record.model_copy(update={"lab": record.lab.model_copy(update={"fencing": fencing})})
-    )
+    workload = Workload(healthy="PGPASSWORD=db-word psql -c 'select 1'")
+    described = record.lab.model_copy(update={"fencing": fencing, "workload": workload})
+    resolved.save(paths, record.model_copy(update={"lab": described}))
     token = secrets.load_or_make(paths.secrets, "x").pcs_token
-    line = f"centos got bmc-word and {token}\n"
+    line = f"centos got bmc-word, db-word and {token}\n"
     paths.logs.mkdir(exist_ok=True)
     (paths.logs / "labd.log").write_text(line)
     contents, _ = saved_files(running_lab, tmp_path, {"/a.log": line.encode()})
     [own_log] = tmp_path.glob("saved/*/labctl/labd.log")
-    assert contents["/a.log"] == own_log.read_bytes() == b"centos got REMOVED and REMOVED\n"
+    assert contents["/a.log"] == own_log.read_bytes() == b"centos got REMOVED, REMOVED and REMOVED\n"
 
 
 @pytest.mark.parametrize(

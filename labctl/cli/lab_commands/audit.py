@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from contextlib import ExitStack
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
@@ -23,6 +24,7 @@ from labctl.cli.parsing.options import (
     open_lab,
     showing_progress,
 )
+from labctl.cli.parsing.usage import EXTRA_ARGUMENTS
 
 if TYPE_CHECKING:
     from labctl.api.audit import Audit, AuditOptions
@@ -53,10 +55,12 @@ EXAMPLES = (
 
 
 def register(app: typer.Typer) -> None:
-    add(app, "audit", audit, result="labctl.api.audits.audit_result:Audit", examples=EXAMPLES)
+    result, settings = "labctl.api.audits.audit_result:Audit", {"allow_extra_args": True}
+    add(app, "audit", audit, result=result, examples=EXAMPLES, context_settings=settings)
 
 
 def audit(
+    command_line: typer.Context,
     cib: Annotated[Path | None, CIB] = None,
     corosync_conf: Annotated[Path | None, COROSYNC] = None,
     depth: Annotated[int, DEPTH] = 1,
@@ -85,6 +89,10 @@ def audit(
     import labctl.api.audit as api
     from labctl.cli.output.audit_output import AuditPrinter
 
+    if words := command_line.args:
+        names_cib = cib is None and len(words) == 1
+        fix = f"labctl audit --cib {shlex.quote(words[0])}" if names_cib else "labctl audit --help"
+        raise UsageError(EXTRA_ARGUMENTS.with_values(words=" ".join(words)), fix=fix)
     if cib is None and (family or corosync_conf):
         raise UsageError(Text("--family and --corosync-conf require --cib."), fix="labctl audit --help")
     if cib is not None and cluster:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from labctl.base.text import Text, recognised
 
+EXTRA_ARGUMENTS = Text("Got unexpected extra argument(s) ({words})")
 SENTENCES = (
     Text("No such command {name}. Did you mean {near}?"),
     Text("No such command {name}."),
@@ -14,7 +15,7 @@ SENTENCES = (
     Text("Missing command."),
     Text("Option {name} requires an argument."),
     Text("Option {name} does not take a value."),
-    Text("Got unexpected extra argument(s) ({words})"),
+    EXTRA_ARGUMENTS,
 )
 INVALID = Text("Invalid value for {name}: {invalid}")
 VALUES = (

@@ -102,3 +102,12 @@ def test_an_unknown_node_is_refused_with_the_nearest_name(running_lab, capsys, w
     assert run(words.split()) == USAGE
     stderr = capsys.readouterr().err
     assert ("nod2" in stderr, "node2" in stderr) == (True, True)
+
+
+@pytest.mark.parametrize(
+    ("words", "fix"),
+    [(["my cib.xml"], "audit --cib 'my cib.xml'"), (["a.xml", "b.xml"], "audit --help")],
+)
+def test_audit_names_the_option_for_a_file(capsys, words, fix):
+    assert run(["audit", *words]) == USAGE
+    assert fix in capsys.readouterr().err

@@ -22,7 +22,7 @@ from labctl.base import files, run, seccomp
 from labctl.base.errors import LabError
 from labctl.base.seccomp import SyncCall
 from labctl.bubble import code, container_sync
-from labctl.nodes.engine.runtime_container import RUN_ROOT
+from labctl.nodes.engine.runtime_container import RUN_DIRECTORY
 from labctl.nodes.engine.sync_filter import SOCKET
 
 log = logging.getLogger("labctl.bubble")
@@ -142,5 +142,5 @@ def _init_of(pid: int) -> int | None:
     """
     with contextlib.suppress(OSError, ValueError):
         if container := re.search(r"/libpod-([0-9a-f]{64})", files.read(Path(f"/proc/{pid}/cgroup"))):
-            return int((RUN_ROOT / f"overlay-containers/{container[1]}/userdata/pidfile").read_bytes())
+            return int(Path("/", RUN_DIRECTORY.format(id=container[1]), "pidfile").read_bytes())
     return None

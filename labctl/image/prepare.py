@@ -6,7 +6,7 @@ import contextlib
 import secrets
 import shlex
 import shutil
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
 from labctl.base import paths
@@ -41,41 +41,24 @@ def prepared(
     # The disk's id is a hash of the image and of what the guest gets: labctl's files and the iSCSI tools.
     guest_files = payload(sources())
     disk_id = cloud.identity(cloud_image, guest_files + bundle_tag().encode())
+
+    def prepare() -> VmImage:
+        in_network, name = network(), cloud_image.path.name
+        say(Text("preparing {file}: booting it once to install the lab's packages", file=name))
+        with staged(store, say) as on_line:
+            work = _booted(
+                disk_id, cloud_image, guest_files, family, store=store, say=on_line, in_network=in_network
+            )
+        with _discarding_on_error(work):
+            new_disk = cloud.finish(work, disk_id, cloud_image.path)
+        remove_unused(cloud.folder(), keep=disk_id, labs=paths.labs_root())
+        return new_disk
+
     disk = cloud.find(disk_id, cloud_image.path)
     if disk is None:
-        with store.locked(say):
-            disk = cloud.find(disk_id, cloud_image.path)  # the lock's previous holder may have made it
-            if disk is None:
-                disk = _prepare(
-                    disk_id, cloud_image, guest_files, family, store=store, say=say, in_network=network()
-                )
+        with store.locked(say):  # its previous holder may have made the disk
+            disk = cloud.find(disk_id, cloud_image.path) or prepare()
     require_family(disk.family, family, cloud_image.path)
-    return disk
-
-
-def _prepare(
-    name: str,
-    file: CloudFile,
-    archive: bytes,
-    family: str,
-    *,
-    store: ImageStore,
-    say: ProgressCallback,
-    in_network: Sequence[str],
-) -> VmImage:
-    """Boot the cloud image to make the VM base disk with the id `name`, and remove unused base disks.
-
-    archive: labctl's files for the guest, as a tar archive. The caller must hold the store's lock.
-    """
-    say(Text("preparing {file}: booting it once to install the lab's packages", file=file.path.name))
-    with staged(store, say) as on_line:
-        work = _booted(name, file, archive, family, store=store, say=on_line, in_network=in_network)
-    try:
-        disk = cloud.finish(work, name, file.path)
-    except BaseException:
-        _discard_failed_work(work)
-        raise
-    remove_unused(cloud.folder(), keep=name, labs=paths.labs_root())
     return disk
 
 
@@ -118,19 +101,16 @@ def _booted(
         nonce = secrets.token_hex(8)
         work = cloud.begin(name, file)
         try:
-            work.seed.write_bytes(seed(archive, bundle, nonce, family, proxy_url))
-            if kind == "tcg":
-                say(Text("the VM uses software emulation, so this will be slow"))
-            first_boot.boot(kind, work, word=word(nonce), say=say, in_network=in_network)
+            with _discarding_on_error(work):
+                work.seed.write_bytes(seed(archive, bundle, nonce, family, proxy_url))
+                if kind == "tcg":
+                    say(Text("the VM uses software emulation, so this will be slow"))
+                first_boot.boot(kind, work, word=word(nonce), say=say, in_network=in_network)
         except HostLacks as error:
-            _discard_failed_work(work)
             say(summary(error))
             failure = error
-            continue
-        except BaseException:
-            _discard_failed_work(work)
-            raise
-        return work
+        else:
+            return work
     raise failure or HostLacks(
         Text("This host cannot run virtual machines."),
         fix="labctl up --mode container",
@@ -138,8 +118,13 @@ def _booted(
     )
 
 
-def _discard_failed_work(work: Work) -> None:
-    """Remove an unfinished preparation, but keep its console log."""
-    with contextlib.suppress(OSError):
-        work.serial.replace(work.folder.parent / FAILED_CONSOLE)
-    shutil.rmtree(work.folder, ignore_errors=True)
+@contextlib.contextmanager
+def _discarding_on_error(work: Work) -> Iterator[None]:
+    """Remove the unfinished preparation if the block fails or is interrupted, but keep its console log."""
+    try:
+        yield
+    except BaseException:
+        with contextlib.suppress(OSError):
+            work.serial.replace(work.folder.parent / FAILED_CONSOLE)
+        shutil.rmtree(work.folder, ignore_errors=True)
+        raise

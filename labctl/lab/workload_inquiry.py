@@ -22,9 +22,9 @@ from labctl.guest import scripts
 from labctl.lab.engine import engine_of
 from labctl.lab.resolved import ResolvedLab
 from labctl.nodes.engine.base import Engine, State
+from labctl.nodes.engine.container_command import NOT_STARTED
 
 REQUEST_SECONDS = 5.0  # as for a drill's client
-NOT_STARTED = 125  # the exit code of podman-exec(1) for its own errors
 
 
 class WorkloadInquiry:
@@ -67,10 +67,8 @@ class WorkloadInquiry:
             wait(running)  # each has a timeout
             for request in running:
                 request.result()
-            if not all(
-                result.ok for result in self._results.values()
-            ):  # a node may have lost power meanwhile
-                self._off |= self._nodes_not_on(engine)
+            if not all(result.ok for result in self._results.values()):
+                self._off |= self._nodes_not_on(engine)  # a node may have lost power meanwhile
 
     def _nodes_not_on(self, engine: Engine) -> frozenset[str]:
         nodes = frozenset(request.node for request in self._requests if request.node)

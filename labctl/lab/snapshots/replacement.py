@@ -10,7 +10,7 @@ from pathlib import Path
 from labctl.base.context import cancellation
 from labctl.base.errors import HostLacks
 from labctl.base.paths import LabPaths
-from labctl.base.text import Text
+from labctl.base.text import ProgressCallback, Text
 from labctl.bubble import start as bubble
 from labctl.lab.progress import UpProgress
 from labctl.lab.resolved import ResolvedLab
@@ -29,13 +29,8 @@ def stage_copy(
     If there is no space for the copy and discard_first is set, nothing is copied yet. The returned function
     then deletes the lab's content before it copies.
     """
-    needed = chosen.size - chosen.memory  # the VMs' saved RAM is read from the snapshot, not copied
-    activity = Text("restoring snapshot {name}", name=chosen.name)
-    fix = _advice_for_space(paths, chosen)
     try:
-        copying.require_space(paths.root, needed, activity, fix)
-        progress.say(Text("copying {amount} of lab data", amount=copying.format_size(needed)))
-        _copy_beside_lab(paths, chosen, needed, fix)
+        _copy_beside_lab(paths, chosen, progress.say)
         # If the calling command can be undone, the swap keeps the replaced files for that.
         return partial(swap.commit, undoable=undo.claim_content(paths), save=save)
     except HostLacks as error:
@@ -44,7 +39,7 @@ def stage_copy(
         shortage = error
     # There is no space for both states, so check that deleting the current one frees enough.
     current_bytes = copying.usage(paths.root, swap.content(paths)).disk
-    copying.require_space(paths.root, needed, activity, snapshot.free_space(paths), freed=current_bytes)
+    _require_space(paths, chosen, snapshot.free_space(paths), freed=current_bytes)
     # Give up keeping the current files for a rollback. This raises if the student's work must be saved.
     undo.release_content(paths, shortage)
     progress.say(
@@ -76,10 +71,7 @@ def replace_for_up(
     with flushing as await_flush:
         with aborting_on_error(paths):
             if chosen:
-                needed, fix = chosen.size - chosen.memory, _advice_for_space(paths, chosen)
-                activity = Text("restoring snapshot {name}", name=chosen.name)
-                copying.require_space(paths.root, needed, activity, fix)
-                staged = _copy_beside_lab(paths, chosen, needed, fix)
+                staged = _copy_beside_lab(paths, chosen, say=lambda _: None)
             else:
                 staged = swap.prepare(paths)
                 TreeCopy(paths.root, staged).copy_all([paths.secrets.name])
@@ -91,20 +83,27 @@ def replace_for_up(
     swap.finish_interrupted(paths)  # removes the swap's working directory
 
 
-def _advice_for_space(paths: LabPaths, chosen: Snapshot) -> Text:
-    return Text(
+def _require_space(paths: LabPaths, chosen: Snapshot, fix: Text, *, freed: int = 0) -> int:
+    """Return the size of the snapshot's copy. Raises HostLacks if that does not fit."""
+    size = chosen.size - chosen.memory  # the VMs' saved RAM is read from the snapshot, not copied
+    activity = Text("restoring snapshot {name}", name=chosen.name)
+    copying.require_space(paths.root, size, activity, fix, freed=freed)
+    return size
+
+
+def _copy_beside_lab(paths: LabPaths, chosen: Snapshot, say: ProgressCallback) -> Path:
+    """Copy the snapshot's files to a staging directory, and return that. It is removed if the copy fails.
+
+    Raises HostLacks if the disk is or becomes too full.
+    """
+    fix = Text(
         "delete a snapshot (labctl snapshot delete … --lab {lab}), or discard the lab's current state first:"
         " labctl snapshot restore {name} --no-save --lab {lab}",
         name=chosen.name,
         lab=paths.lab,
     )
-
-
-def _copy_beside_lab(paths: LabPaths, chosen: Snapshot, size: int, fix: str) -> Path:
-    """Copy the snapshot's files to a staging directory, and return that. It is removed if the copy fails.
-
-    Raises HostLacks if the disk becomes full; its message has the copy's `size` and the advice `fix`.
-    """
+    size = _require_space(paths, chosen, fix)
+    say(Text("copying {amount} of lab data", amount=copying.format_size(size)))
     with (
         copying.on_disk_full(
             Text(

@@ -25,7 +25,7 @@ from labctl.base.wait import wait_until
 from labctl.host.containers_conf import LAB_TMP_DIR
 from labctl.nodes.engine.container_storage import StoredContainer
 from labctl.nodes.engine.node_disk import INSIDE, NodeDisk
-from labctl.nodes.engine.runtime_container import RUN_ROOT, has_started
+from labctl.nodes.engine.runtime_container import RUN_DIRECTORY, has_started
 
 log = logging.getLogger(__name__)
 
@@ -237,7 +237,7 @@ def await_exit(name: str, stored: StoredContainer, root: Path, deadline: Deadlin
 
 
 def _run_directory(stored: StoredContainer, root: Path) -> Path:
-    return root / RUN_ROOT.relative_to("/") / f"overlay-containers/{stored.id}/userdata"
+    return root / RUN_DIRECTORY.format(id=stored.id)
 
 
 def _cgroup_name(stored: StoredContainer) -> Path:

@@ -24,8 +24,7 @@ from labctl.host.limits import has_capability
 # The runroot of the lab's storage.conf. The bubble's /run is empty at every start, so run-time state does not
 # outlive the processes that it describes.
 RUN_ROOT = Path("/run/containers/storage")
-# "userdata" is a container's run directory.
-CONMON_PID_FILES = f"{RUN_ROOT.relative_to('/')}/overlay-containers/*/userdata/conmon.pid"
+RUN_DIRECTORY = f"{RUN_ROOT.relative_to('/')}/overlay-containers/{{id}}/userdata"  # of a container
 FORKED_WITHOUT_EXEC = 0x40  # PF_FORKNOEXEC, in the flags of proc_pid_stat(5)
 # In the order of their numbers, which is that of /proc/PID/limits.
 LIMITS = (
@@ -62,7 +61,7 @@ class RuntimeContainer:
     def find(cls, root: Path, name: str) -> Self:
         """Raises ActionFailed unless it runs. root: the bubble's root directory, as this process sees it."""
         with contextlib.suppress(OSError):  # the lab has ended
-            for pid_file in root.glob(CONMON_PID_FILES):
+            for pid_file in root.glob(RUN_DIRECTORY.format(id="*") + "/conmon.pid"):
                 # A container that is off keeps its files, and one that starts may have empty ones.
                 with contextlib.suppress(OSError, KeyError, ValueError):
                     if container := cls._of_monitor(root, _process(root, pid_file), name):

@@ -2,9 +2,9 @@
 """Measures labctl against the plain sequence of commands (docs/development/measuring.md#speed).
 
     ci/bench.py up [--rounds N] [--nodes N] [--scale] [--json FILE]
-    ci/bench.py compare --commit COMMIT [--rounds N] [--nodes N] [--parts PART,…] [--json FILE]
+    ci/bench.py compare [--commit COMMIT] [--rounds N] [--nodes N] [--parts PART,…] [--json FILE]
     ci/bench.py first --commit COMMIT --family FAMILY [--rounds N] [--parts PART,…] [--json FILE]
-    ci/bench.py gfs2 --commit COMMIT [--rounds N] [--json FILE]
+    ci/bench.py gfs2 [--commit COMMIT] [--rounds N] [--json FILE]
     ci/bench.py scale [--rounds N] [--parts PART,…] [--json FILE]
     ci/bench.py commands [--parts PART,…] [--json FILE]
     ci/bench.py audit [--commit COMMIT] [--rounds N] [--parts PART,…] [--json FILE]
@@ -25,8 +25,8 @@
     ci/bench.py report [--rounds N] [--json FILE]
 
 up        `up` against the plain sequence, a repeated `up`, `validate` and `down`; --scale: 2 to 16 nodes
-compare   against that commit: the start, short commands, a snapshot, a restore, a failover, the restart of an
-          unfinished exercise, the status request of pcsd's GUI, 1,000 calls of `Node.run`, and an idle lab;
+compare   the start, short commands, a snapshot, a restore, a failover, the restart of an unfinished exercise,
+          the status request of pcsd's GUI, 1,000 calls of `Node.run`, and an idle lab;
           also `up` and `status` against pcs, and a CIB reset against a restore
 first     the first `up` in an empty state directory, with the host's base image and a local registry's
 gfs2      day3/gfs2 from the accepted offer to a passed `check`; `pcs status` in a VM against a container
@@ -65,7 +65,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable
-from contextlib import ExitStack, closing
+from contextlib import AbstractContextManager, ExitStack, closing, nullcontext
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -203,11 +203,11 @@ def _arguments() -> argparse.Namespace:
         help="for compare: how long to watch the idle lab (default: %(default).0f)",
     )  # fmt: skip
     arguments = parser.parse_args()
-    if arguments.what == "compare" and not (arguments.commit and arguments.idle > 0):
-        parser.error("compare needs --commit, and --idle above 0")
+    if arguments.what == "compare" and arguments.idle <= 0:
+        parser.error("compare needs --idle above 0")
     if arguments.what == "first" and (not arguments.commit or arguments.family == "auto"):
         parser.error("first needs --commit and --family")
-    if arguments.what in ("gfs2", "restore", "copy") and not arguments.commit:
+    if arguments.what in ("restore", "copy") and not arguments.commit:
         parser.error(f"{arguments.what} needs --commit")
     known = PARTS.get(arguments.what, ())
     arguments.parts = arguments.parts.split(",") if arguments.parts else known
@@ -315,9 +315,10 @@ def _bench_compare(arguments: argparse.Namespace) -> dict[str, Any]:
     rounds: list[dict[str, Any]] = []
     host = {**_host(), "family": family, "nodes": nodes, "loads": loads}
     document = {"host": host, "other": arguments.commit, "rounds": rounds}
-    with bench_subject.checked_out(arguments.commit) as other:
-        _note(f"preparing {arguments.commit}; the first time, its node image takes minutes")
-        other.prepare(family)
+    with _other_version(arguments) as other:
+        if other:
+            _note(f"preparing {arguments.commit}; the first time, its node image takes minutes")
+            other.prepare(family)
         for number in range(arguments.rounds):
             loads.append(bench_table.busy())
             figures: dict[str, Any] = {"other": {}, "this": {}}
@@ -325,7 +326,7 @@ def _bench_compare(arguments: argparse.Namespace) -> dict[str, Any]:
             for side in sides if number % 2 == 0 else reversed(sides):
                 if side == "this":
                     figures[side] |= bench_compare.measure(this, nodes, family, parts, arguments.idle)
-                elif side == "other" and parts & bench_compare.OF_BOTH:
+                elif side == "other" and other and parts & bench_compare.OF_BOTH:
                     figures[side] = bench_compare.measure(
                         other, nodes, family, parts - {"reset"}, arguments.idle
                     )
@@ -360,9 +361,11 @@ def _bench_gfs2(arguments: argparse.Namespace) -> dict[str, Any]:
     rounds: list[dict[str, Any]] = []
     host = {**_host(), "family": family, "nodes": 3, "loads": loads}
     document = {"host": host, "other": arguments.commit, "rounds": rounds}
-    with bench_subject.checked_out(arguments.commit) as other:
-        other.install()
-        sides = [("this", this), ("other", other)]
+    with _other_version(arguments) as other:
+        sides = [("this", this)]
+        if other:
+            other.install()
+            sides.append(("other", other))
         for _, subject in sides:
             subject.labctl("build", "--family", family, "--mode", "vm")
         for _ in range(arguments.rounds):
@@ -634,6 +637,10 @@ def _rounds(
 
 
 # -- common ground --------------------------------------------------------------------------
+
+
+def _other_version(arguments: argparse.Namespace) -> AbstractContextManager[bench_subject.Subject | None]:
+    return bench_subject.checked_out(arguments.commit) if arguments.commit else nullcontext()
 
 
 def _words(*arguments: str) -> list[str]:

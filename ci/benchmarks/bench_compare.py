@@ -198,7 +198,7 @@ def _values(rounds: Sequence[Mapping[str, Any]], side: str, name: str, unit: str
     return [figures[side][name][unit] for figures in rounds if unit in figures[side].get(name, ())]
 
 
-def goals_table(rounds: Sequence[Mapping[str, Any]], commit: str) -> str:
+def goals_table(rounds: Sequence[Mapping[str, Any]], commit: str | None) -> str:
     """Each goal whose part has run. Ratios are taken within each round."""
 
     def rows() -> Iterator[list[str]]:
@@ -212,18 +212,19 @@ def goals_table(rounds: Sequence[Mapping[str, Any]], commit: str) -> str:
     return bench_table.table(bench_table.GOAL_HEAD, list(rows()))
 
 
-def figures_table(rounds: Sequence[Mapping[str, Any]], commit: str) -> str:
-    """Both versions side by side."""
+def figures_table(rounds: Sequence[Mapping[str, Any]], commit: str | None) -> str:
+    """This checkout's figures, and beside them those of the other commit, if there is one."""
+    sides = bench_table.sides(commit)
     rows = [
         [
             f"{name}, {UNITS[unit]}",
             *(
                 bench_table.spread(_values(rounds, side, name, unit), digits=3 if unit == "cores" else 2)
-                for side in ("other", "this")
+                for side in sides
             ),
         ]
         for name, figure in rounds[0]["this"].items()
         for unit in UNITS
         if unit in figure
     ]
-    return bench_table.table(["median (range)", commit, "this"], rows)
+    return bench_table.table(["median (range)", *sides.values()], rows)

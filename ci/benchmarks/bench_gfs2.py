@@ -1,4 +1,4 @@
-"""day3/gfs2 in virtual machines against another commit: from the accepted offer to a passed `check`."""
+"""day3/gfs2 in virtual machines: from the accepted offer to a passed `check`."""
 
 from __future__ import annotations
 
@@ -49,22 +49,21 @@ def _pcs_status(subject: Subject) -> Figures:
     return middle([subject.pcs_status() for _ in range(REPEATS)])
 
 
-def tables(rounds: Sequence[Mapping[str, Any]], commit: str) -> str:
+def tables(rounds: Sequence[Mapping[str, Any]], commit: str | None) -> str:
     def values(side: str, name: str, key: str = "wall") -> list[float]:
         return [figures[side][name][key] for figures in rounds]
 
     def ratios(numerators: Sequence[float], denominators: Sequence[float]) -> list[float]:
         return [above / below for above, below in zip(numerators, denominators, strict=True)]
 
-    rows = []
+    sides, rows = bench_table.sides(commit), []
     for name in (*STEPS, "total", IN_MACHINE, IN_CONTAINER):
-        cells = [values(side, name, key) for key in ("wall", "cpu") for side in ("other", "this")]
+        cells = [values(side, name, key) for key in ("wall", "cpu") for side in sides]
         rows.append([name, *(bench_table.spread(cell, digits=1) for cell in cells)])
-    total = ratios(values("this", "total"), values("other", "total"))
     pcs = ratios(values("this", IN_MACHINE), values("this", IN_CONTAINER))
-    goals = [
-        bench_table.goal_row(f"{EXERCISE} / {commit}", total, TOTAL_GOAL),
-        bench_table.goal_row("pcs status, machine / container", pcs, PCS_GOAL),
-    ]
-    head = ["seconds, median (range)", commit, "this", f"CPU, {commit}", "CPU, this"]
+    goals = [bench_table.goal_row("pcs status, machine / container", pcs, PCS_GOAL)]
+    if commit:
+        total = ratios(values("this", "total"), values("other", "total"))
+        goals.append(bench_table.goal_row(f"{EXERCISE} / {commit}", total, TOTAL_GOAL))
+    head = ["seconds, median (range)", *sides.values(), *(f"CPU, {title}" for title in sides.values())]
     return f"{bench_table.table(head, rows)}\n\n{bench_table.table(bench_table.GOAL_HEAD, goals)}"

@@ -15,6 +15,11 @@ GOAL_HEAD = ("ratio", "median (range)", "goal", "met")
 QUIET = 0.2  # processors that something else may keep busy
 
 
+def sides(commit: str | None) -> dict[str, str]:
+    """The column title of each version that was measured."""
+    return {"other": commit, "this": "this"} if commit else {"this": "this"}
+
+
 def spread(values: Sequence[float], *, digits: int = 2) -> str:
     """Median, and the range where there is more than one value."""
     if not values:

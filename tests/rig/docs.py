@@ -35,6 +35,16 @@ class Command(str):
         command.output = output
         return command
 
+    def adapted(self, old: str, new: str) -> Command:
+        """The command with other words, e.g. for a smaller lab. It must still print the page's output."""
+        return Command(self.replace(old, new), self.output)
+
+    def assert_shows(self, printed: str) -> None:
+        assert self.output, f"the page shows no output of {self}"
+        assert shows(self.output, printed), (
+            f"The page shows:\n{self.output}\nThe command has printed:\n{printed}"
+        )
+
 
 def shows(documented: str, printed: str) -> bool:
     """Whether a page shows this output. Figures and white space may differ, and `…` stands for any text."""
@@ -70,9 +80,9 @@ class Text:
             for found in COMMAND.finditer(text)
         ]
 
-    def command(self, part: str) -> str:
+    def command(self, part: str) -> Command:
         """The first command that contains these words; those in tables and sentences come last."""
-        inline = [code.replace(r"\|", "|") for code in re.findall(r"`([^`\n]+)`", self.markdown)]
+        inline = [Command(code.replace(r"\|", "|")) for code in re.findall(r"`([^`\n]+)`", self.markdown)]
         matching = [line for line in (*self.commands(), *inline) if part in line]
         assert matching, f"the page has no command with {part!r}"
         return matching[0]

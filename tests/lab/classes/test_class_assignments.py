@@ -11,6 +11,7 @@ from labctl.base.times import epoch
 from labctl.classroom.record import Store
 from labctl.classroom.roster import RosterEntry
 from tests.rig.classroom import EXERCISE, OWN, SECOND_EXERCISE, forget, write_class
+from tests.rig.docs import page
 from tests.rig.driver import FAMILY, labctl
 from tests.rig.exam import command_check, small_exam, words, write_exam
 from tests.rig.page import Tab, new_tab
@@ -127,6 +128,9 @@ def test_the_table_keeps_the_assignment_when_the_student_moves_on(teacher, ada):
     see_in_row(teacher, hints=1)
     teacher.see(show="passed", count=1)
     teacher.see(show="open", count=0)
+    see_in_row(teacher, failing="file")
+    table = labctl("class", "status", "--class", NAME, env={"COLUMNS": "200"}).stdout
+    page("how-to/class.md").command("class status").assert_shows(table)
 
 
 def test_an_exam_runs_from_the_teachers_page(teacher, ada):

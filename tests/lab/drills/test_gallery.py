@@ -11,6 +11,8 @@ from pathlib import Path
 import pytest
 
 from labctl import Lab
+from labctl.cli.output.drill_output import print_drill
+from tests.rig.docs import page
 from tests.rig.driver import Driver
 
 EXAMPLES = Path(__file__).parents[3] / "examples"
@@ -53,6 +55,17 @@ def fault(drill):
     return lambda lab, kind, **options: drill(lab, "fault", kind=kind, **options)
 
 
+@pytest.fixture
+def printed(capsys):
+    """Return what the command line prints for a result."""
+
+    def printed(result):
+        print_drill(result)
+        return capsys.readouterr().out
+
+    return printed
+
+
 def failures(result):
     return {check.id: check.message for check in result.checks if check.status == "failed"}
 
@@ -90,9 +103,17 @@ def assert_moves(result):
 
 class TestGalera:
     example = "galera"
+    _, shown_weak, _, shown_safe, _ = page("how-to/gallery.md").section("Trying one").commands()
 
-    def test_lazy_flushing_loses_writes(self, start, fault):
-        assert_loses_writes(fault(start(), "power-off", on="all"))
+    def test_lazy_flushing_loses_writes(self, start, fault, printed):
+        result = fault(start(), "power-off", on="all")
+        assert_loses_writes(result)
+        self.shown_weak.assert_shows(printed(result))
+
+    def test_flushing_each_commit_keeps_them(self, start, fault, printed):
+        result = fault(start("safe.yaml"), "power-off", on="all")
+        assert_keeps_writes(result)
+        self.shown_safe.assert_shows(printed(result))
 
     def test_standard_failures(self, start, drill):
         assert_survives_standard_failures(start("safe.yaml"), drill)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import pty
 import select
+import signal
 import socket
 import termios
 from contextlib import contextmanager
@@ -19,6 +20,7 @@ from labctl.base.wait import wait_until
 from tests.rig.classroom import EXERCISE, forget, steps, write_class
 from tests.rig.docs import page
 from tests.rig.driver import ALL, TIMEOUT, refused
+from tests.rig.exam import small_exam, write_exam
 from tests.rig.page import HANGUL, chromium, new_tab
 from tests.rig.user import failed
 from tests.rig.web import serving
@@ -80,6 +82,16 @@ class TestLearner:
             tab.open(server.url)
             yield tab
         assert (server.process.returncode, user.lab.runs()) == (0, True)
+
+    def test_the_server_prints_its_address(self, user):
+        command = page("how-to/web.md").command("./lab web")
+        server = user.begin(f"{command} --no-open")
+        try:
+            server.await_words("Ctrl-C")
+            command.assert_shows(server.said.replace(user.lab.name, "default"))
+        finally:
+            server.signal(signal.SIGINT)
+        assert server.end() == 0
 
     def test_a_failover_on_the_page(self, user, tab):
         tab.run("node1", "pcs resource create app ocf:pacemaker:Dummy meta resource-stickiness=100")
@@ -201,14 +213,15 @@ def test_a_class(teacher):
     text = page("how-to/class.md")
     roster = "\n".join(text.section("The roster").commands()[:2])
     write_class(teacher.home, roster.encode(), lab={"nodes": 2, "storage": "none", "family": teacher.family})
-    started = teacher.json(text.command("class up").replace("roster.xlsx", "class.yaml"))
-    assert steps(started) == [("start", None)]
+    started = teacher.run(text.command("class up").adapted("roster.xlsx", "class.yaml"))
     links = teacher.json(text.command("class links"))
-    assert links == started["links"]
+    assert links["teacher"] in started.stderr
+    assert links["students"][0]["url"] in started.stdout
+    assign, refused_assignment = text.section("Assigning an exercise").commands()
 
     with chromium() as browser, new_tab(browser) as overview, new_tab(browser) as student:
         overview.open(links["teacher"])
-        teacher(text.command("class exercise").replace("day2/first-resource", EXERCISE))
+        teacher(assign.adapted("day2/first-resource", EXERCISE))
         row = overview.see(student="01", exercise=EXERCISE)
 
         student.open(links["students"][0]["url"])
@@ -234,6 +247,15 @@ def test_a_class(teacher):
     assert [
         (student["state"], student["done"]) for student in teacher.json("labctl class status")["students"]
     ] == [("running", 1)]
+
+    start, status, collect, again = page("how-to/exam.md").section("In a class").commands()
+    own_exam = f"class exam {write_exam(teacher.home, small_exam(prepare=[], recover=[])).name}"
+    teacher(start.adapted("class exam", own_exam))
+    teacher(status)
+    teacher(refused_assignment.adapted("day2/first-resource", EXERCISE), code=FAILED)
+    teacher(collect)
+    teacher(again.adapted("class exam", own_exam))
+
     assert steps(teacher.json("labctl class down")) == [("remove", None)]
     with pytest.raises(ConnectionRefusedError):
         socket.create_connection(("127.0.0.1", urlsplit(links["teacher"]).port), 10)

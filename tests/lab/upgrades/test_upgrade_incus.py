@@ -11,6 +11,7 @@ from labctl.base.wait import wait_until
 from labctl.classroom.incus import installation, layout
 from labctl.classroom.incus.client import Incus
 from labctl.classroom.record import Store
+from tests.rig import docs
 from tests.rig.classroom import EXERCISE, PageClient, steps, write_class
 from tests.rig.driver import LABCTL, TIMEOUT, Begun, labctl, refused
 from tests.rig.exam import small_exam, write_exam
@@ -74,6 +75,11 @@ def test_only_up_acts_on_the_older_instances(old_class):
     for command in (("heal",), ("down", "01")):
         refused(teacher(*command, check=False), FAILED, error="class.other_version")
     assert steps(answer("up", "--dry-run")) == [("update", None)]
+    heal, preview = docs.page("how-to/class-incus.md").section("Upgrade labctl during a class").commands()
+    refusal = teacher("heal", check=False).stderr
+    heal.assert_shows(refusal.replace(f" --class {CLASS}", "").replace(CLASS, "class"))
+    planned = teacher("up", "--dry-run")
+    preview.assert_shows(planned.stderr + planned.stdout)
     assert old_class.page.get("course/current")["id"] == EXERCISE
 
 

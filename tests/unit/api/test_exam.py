@@ -38,8 +38,17 @@ from labctl.web.operations import Operations
 from labctl.web.settings import WebSettings
 from tests.fakes import recorded
 from tests.fakes.course import FakeLabControl
+from tests.rig.docs import page
 from tests.rig.errors import raises_code, refuses
-from tests.rig.exam import command_check, repair_of, small_exam, write_exam
+from tests.rig.exam import (
+    built_in_paper,
+    command_check,
+    graded,
+    repair_of,
+    sitting_of,
+    small_exam,
+    write_exam,
+)
 
 CHECKS = ("booted", "runs", "safe", "added")
 
@@ -279,6 +288,16 @@ def test_paper_and_result_are_shown_in_both_languages(exam, capsys):
     shown = capsys.readouterr().out
     assert "Add more." in shown
     assert "한글" not in shown
+
+
+def test_the_guide_shows_the_result_of_a_cluster_that_is_not_enabled(nodes, paths, capsys):
+    paper, name = built_in_paper(), Lab("x").exam().status().student
+    sitting = sitting_of(paper, "x")
+    paths.exam.parent.mkdir()
+    open_exam.save(paths, open_exam.OpenExam(student=name, sitting=sitting, paper=paper))
+    open_exam.close(paths, name, *graded(paper, sitting, {"boot": "not enabled"}))
+    run(["exam", "status"])
+    page("how-to/exam.md").section("Grading").command("exam status").assert_shows(capsys.readouterr().out)
 
 
 def test_the_result_reaches_the_teacher_through_an_export(exam, nodes, tmp_path, capsys):

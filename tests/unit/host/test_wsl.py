@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import shutil
 import socket
 import struct
 import subprocess
@@ -11,10 +12,13 @@ import pytest
 
 from labctl import Context, Lab
 from labctl.api.common import host_user
+from labctl.base import packaged
 from labctl.base.packaged import data_file
 from labctl.base.wait import wait_until
+from labctl.cli.main import run
 from labctl.host import doctor, needs, packages, peers, wsl, wsl_needs
 from tests.fakes.wsl import Distribution, keepers
+from tests.rig.docs import page
 from tests.rig.errors import raises_code
 
 
@@ -64,6 +68,15 @@ def test_a_clone_on_a_windows_drive_blocks_only_with_its_line_endings(distributi
     assert findings["wsl-clone"].ok is None
     assert any(finding.blocks for finding in findings.values()) == (line_end == b"\r\n")
     assert "wsl-clone" not in advice(tmp_path)
+
+
+@pytest.mark.parametrize("guide", ["windows-macos.md", "windows-macos.ko.md"])
+def test_the_guide_shows_what_doctor_prints(distribution, monkeypatch, capsys, guide):
+    clone = {"images": shutil.copytree(data_file("images"), distribution.drive / "labctl" / "images")}
+    monkeypatch.setattr(packaged, "data_file", lambda name: clone.get(name) or data_file(name))
+    monkeypatch.setattr(os, "geteuid", lambda: 1000)  # skips the kernel's trials
+    run(["doctor"])
+    page(f"how-to/{guide}").command("doctor").assert_shows(capsys.readouterr().out)
 
 
 def test_a_full_windows_drive_is_only_a_warning(distribution, tmp_path, monkeypatch):

@@ -15,18 +15,11 @@ GUIDES = [
     for path in sorted((DOCS / directory).glob("*.md"))
     if not path.name.endswith(".ko.md")
 ]
-WITHOUT_OUTPUT = {
-    "how-to/class.md": "has only commands",
-    "how-to/exam.md": "has only commands",
-    "how-to/class-incus.md": "needs Incus servers",
-    "how-to/troubleshooting.md": "quotes errors",
-    "how-to/web.md": "describes a web page",
-    "how-to/windows-macos.md": "needs Windows or macOS",
-}
-QUOTED_ERRORS = "".join(page("how-to/troubleshooting.md").blocks("text")).splitlines()
+TROUBLESHOOTING = "how-to/troubleshooting.md"  # quotes errors instead of commands
+QUOTED_ERRORS = "".join(page(TROUBLESHOOTING).blocks("text")).splitlines()
 
 
-@pytest.mark.parametrize("name", [name for name in GUIDES if name not in WITHOUT_OUTPUT])
+@pytest.mark.parametrize("name", [name for name in GUIDES if name != TROUBLESHOOTING])
 def test_a_guide_shows_output(name):
     assert any(command.output for command in page(name).commands())
 

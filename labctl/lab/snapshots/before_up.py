@@ -54,8 +54,9 @@ def names(paths: LabPaths) -> list[str]:
 
 
 @contextmanager
-def reporting_on_failure(paths: LabPaths, earlier: Sequence[str]) -> Iterator[None]:
-    """If the block fails or is interrupted, say how to return to the snapshots that are not `earlier`."""
+def reporting_on_failure(paths: LabPaths) -> Iterator[None]:
+    """If the block fails or is interrupted, say how to return to the snapshots that it has taken."""
+    earlier = names(paths)
     try:
         yield
     except (LabError, KeyboardInterrupt):

@@ -64,12 +64,17 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
     memory_in: the directory of a snapshot's saved memory, from which to resume the VMs.
     Raises LabError. Completed steps are kept, and the next call continues from there.
     """
+    if prepared.request.dry_run:
+        return dry_run_outcome(prepared, store_for(prepared.asked.lab), progress)
+    with before_up.reporting_on_failure(lab_paths(prepared.request.lab)):
+        return _change_lab(prepared, progress, memory_in)
+
+
+def _change_lab(prepared: PreparedUp, progress: UpProgress, memory_in: Path | None) -> UpOutcome:
+    """Choose the lab's remaining values, rewind it if it must be provisioned again, and bring it up."""
     request, asked, before = prepared.request, prepared.asked, prepared.before
     paths, hypervisor = lab_paths(request.lab), prepared.hypervisor
     store = store_for(asked.lab)
-    if request.dry_run:
-        return dry_run_outcome(prepared, store, progress)
-
     # `asked` is the requested lab, `known` the same with all "auto" values chosen, and `before` the lab as
     # the previous `up` saved it.
     known, image = resolve(asked, request, hypervisor, store, progress)
@@ -81,20 +86,14 @@ def carry_out(prepared: PreparedUp, progress: UpProgress, *, memory_in: Path | N
     provisioning = prepared.provisioning(known.lab)
     # `up` takes an automatic snapshot before it discards data, and reports the new ones.
     earlier_snapshots = before_up.names(paths)
-    with before_up.reporting_on_failure(paths, earlier_snapshots):
-        if provisioning and provisioning.rewinds:
-            context.engine.close()
-            rewound = rewind(paths, known, provisioning.reason, progress)
-            prepared = replace(prepared, before=rewound.before, running=False)
-            context, memory_in = _context(request, rewound.known, image, store, progress), rewound.memory
-        return _reach(
-            prepared,
-            context,
-            provisioning,
-            progress,
-            memory_in=memory_in,
-            earlier_snapshots=earlier_snapshots,
-        )
+    if provisioning and provisioning.rewinds:
+        context.engine.close()
+        rewound = rewind(paths, known, provisioning.reason, progress)
+        prepared = replace(prepared, before=rewound.before, running=False)
+        context, memory_in = _context(request, rewound.known, image, store, progress), rewound.memory
+    return _reach(
+        prepared, context, provisioning, progress, memory_in=memory_in, earlier_snapshots=earlier_snapshots
+    )
 
 
 def _reach(
@@ -130,7 +129,7 @@ def _reach(
         provisioning.run(context, progress, request)
     elif any(action.do is Do.CREATE_NODE for action in actions) and prepared.provisioning(lab):
         # A node was missing, and lacks the results of the steps.
-        again = carry_out(replace(prepared, asked=known, before=known, running=True), progress)
+        again = _change_lab(replace(prepared, asked=known, before=known, running=True), progress, None)
         return replace(again, actions=(*actions, *again.actions))
     elif request.options.snapshot and prepared.is_new and _creates_all_nodes(actions, lab):
         with progress.during(Text("snapshot")):

@@ -210,6 +210,17 @@ def test_a_node_that_was_removed_by_hand_is_provisioned_again(lab):
     assert [lab.read(node, RUNS) for node in ("n1", "app")] == ["ran\n", "ran\n"]
 
 
+def test_an_interrupted_up_that_replaced_a_node_names_the_way_back_once(lab):
+    provision(lab, {"run": "sleep 5"})
+    lab.engine.remove("app")
+    lab.disconnect()
+    up = lab.begin("up")
+    up.await_words("step 1 of 1")
+    up.signal(signal.SIGINT)
+    assert up.end() == INTERRUPTED
+    assert up.said.count("The previous state is saved") == 1
+
+
 def test_changed_and_added_nodes_get_the_steps_and_a_new_starting_point(lab):
     provision(lab, COUNT)
     saved = before_up.names(lab.paths)

@@ -257,9 +257,9 @@ def _is_cwd_deleted() -> bool:
     return False
 
 
-def nearest(word: str, known: Iterable[str]) -> str:
-    """The most similar known word, or an empty string."""
-    return next(iter(difflib.get_close_matches(word[:200], list(known), n=1, cutoff=0.6)), "")
+def nearest(word: str, known: Iterable[str], similarity: float = 0.6) -> str:
+    """The most similar known word, or an empty string. similarity: the least that counts, from 0 to 1."""
+    return next(iter(difflib.get_close_matches(word[:200], list(known), n=1, cutoff=similarity)), "")
 
 
 def did_you_mean(word: str, known: Iterable[str]) -> str:

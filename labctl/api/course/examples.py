@@ -15,7 +15,7 @@ from labctl.base import run as programs
 from labctl.base.deadline import scaled
 from labctl.base.errors import ActionFailed
 from labctl.base.paths import DEFAULT_LAB, state_root
-from labctl.base.text import Text
+from labctl.base.text import Text, without_colours
 from labctl.course import attempt, worked_example
 from labctl.course.environment import ExerciseEnv
 from labctl.course.files.exercise import HOST, Exercise
@@ -25,7 +25,6 @@ from labctl.course.worked_example import RECORDING_FILE, ExampleStep, RecordedSt
 from labctl.labfile.family import load_family
 
 MAX_LINES: Final = 60  # of one command's recorded output
-COLOUR: Final = re.compile(r"\x1b\[[0-9;]*m")
 
 
 def of_exercise(exercise: Exercise, variables: Mapping[str, str]) -> results.Example | None:
@@ -155,7 +154,7 @@ def _on_host(env: ExerciseEnv, step: ExampleStep) -> str:
 
 
 def _tidied(output: str) -> str:
-    lines = [line.rstrip() for line in COLOUR.sub("", output).strip("\n").splitlines()]
+    lines = [line.rstrip() for line in without_colours(output).strip("\n").splitlines()]
     return "\n".join([*lines[:MAX_LINES], "…"] if len(lines) > MAX_LINES else lines)
 
 

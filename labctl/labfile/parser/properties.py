@@ -9,9 +9,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Mapping
-from difflib import get_close_matches
 from typing import Final
 
+from labctl.base.errors import nearest
 from labctl.base.text import Text
 from labctl.base.yamlfile.mistake import KeyPath, Problem
 from labctl.labfile.parser.compose_section import words
@@ -110,6 +110,4 @@ def unknown_properties(properties: Iterable[str]) -> list[str]:
 
 def _similar_property(name: str) -> str:
     """Return the known property of which this name is probably a misspelling, or ""."""
-    normalized = name.lower().replace("_", "-")
-    matches = get_close_matches(normalized, sorted(KNOWN), n=1, cutoff=TYPO_SIMILARITY)
-    return matches[0] if matches else ""
+    return nearest(name.lower().replace("_", "-"), KNOWN, TYPO_SIMILARITY)

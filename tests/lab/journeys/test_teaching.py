@@ -249,7 +249,8 @@ def test_a_class(teacher):
     ] == [("running", 1)]
 
     start, status, collect, again = page("how-to/exam.md").section("In a class").commands()
-    own_exam = f"class exam {write_exam(teacher.home, small_exam(prepare=[], recover=[])).name}"
+    quick_exam = write_exam(teacher.home, small_exam(id="final", prepare=[], recover=[]))
+    own_exam = f"class exam {quick_exam.name}"
     teacher(start.adapted("class exam", own_exam))
     teacher(status)
     teacher(refused_assignment.adapted("day2/first-resource", EXERCISE), code=FAILED)

@@ -69,11 +69,13 @@ class User:
         documented = "".join(output or "…\n" for output in outputs)
         named_lab = re.search(r"--lab ([\w-]+)", "\n".join(lines))
         # A terminal has the progress before a result, and an error after it. A page may omit the progress.
+        error = "".join(result.stderr.partition("error: ")[1:])
+        orders = (result.stderr + result.stdout, result.stdout + result.stderr, result.stdout + error)
         candidates = [
             printed.replace(str(self.home), "/home/kim")
             .replace(self.lab.name, named_lab[1] if named_lab else "default")
             .replace(f"({self.family})", "(debian)")
-            for printed in (result.stderr + result.stdout, result.stdout + result.stderr, result.stdout)
+            for printed in (*orders, result.stdout)
         ]
         assert any(shows(documented, printed) for printed in candidates), (
             f"The page shows:\n{documented}\nThe command has printed:\n{candidates[0]}"

@@ -59,6 +59,20 @@ set -o pipefail
     $0 = substr($0, 1, RSTART + 9) timeout * {factor} substr($0, RSTART + RLENGTH)
 }} 1'
 """
+# drbdadm gives up on drbdsetup after 5 s. The option takes up to 900, and belongs into the only section
+# `global` (parse_global() in drbdadm_parser.c of drbd-utils). A value of the user's stays.
+DRBD_SECONDS, MAX_DRBD_SECONDS = 5, 900
+DRBD_CONF = "/etc/drbd.d/global_common.conf"
+DRBD_TIMEOUT_UNIT = """\
+[Unit]
+Description=Lengthen the timeout of drbdadm for a slow node
+ConditionPathExists={conf}
+Before=pacemaker.service drbd.service
+[Service]
+Type=oneshot
+ExecStart=-/bin/sh -c 'grep -q "^[^#]*cmd-timeout-short" {conf} || \
+sed -i "/^global {{/a cmd-timeout-short {seconds};" {conf}'
+"""
 # TimeoutStartSec includes ExecStartPost. The CPU weight is high because pacemakerd kills a daemon that does
 # not respond for half a minute, and other services can keep an emulated CPU busy for that long.
 PACEMAKER_SECONDS = 30
@@ -167,7 +181,7 @@ def timeout_files(timeout_factor: float) -> list[File]:
 
 
 def cluster_timeout_files(timeout_factor: float) -> list[File]:
-    """Return the files that lengthen the timeouts of Pacemaker, pcs and pcsd on a slow node; none if fast.
+    """Return the files that lengthen the timeouts of the cluster's programs on a slow node; none if fast.
 
     pcsd is started by a timer instead of at boot, because its start would make Pacemaker's daemons time out.
     A machine that is no node, such as the iSCSI target, must not get these files, because of that timer.
@@ -191,7 +205,15 @@ def cluster_timeout_files(timeout_factor: float) -> list[File]:
         File(f"{UNITS}/{pcs_unit}", PCS_TIMEOUT_UNIT.encode()),
         at_boot(pcs_unit, UNITS),
         *pcs_timeout_files(timeout_factor),
+        *_drbd_timeout_files(timeout_factor),
     ]
+
+
+def _drbd_timeout_files(timeout_factor: float) -> list[File]:
+    name = "labctl-drbd-timeout.service"
+    seconds = min(round(scaled(DRBD_SECONDS, timeout_factor)), MAX_DRBD_SECONDS)
+    unit = DRBD_TIMEOUT_UNIT.format(conf=DRBD_CONF, seconds=seconds)
+    return [File(f"{UNITS}/{name}", unit.encode()), at_boot(name, UNITS)]
 
 
 def pcsd_not_at_boot() -> list[File]:

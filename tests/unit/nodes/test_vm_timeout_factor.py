@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 import time
 
 import pytest
@@ -12,7 +13,12 @@ from labctl.base.deadline import FACTOR_MAX, SLOWDOWN_VARIABLE, Deadline
 from labctl.base.run import run
 from labctl.host.acceleration import Acceleration
 from labctl.nodes.engine import timeout_factor
-from labctl.nodes.engine.guest_files import PCS_CRM_RESOURCE, pcs_timeout_files
+from labctl.nodes.engine.guest_files import (
+    DRBD_CONF,
+    PCS_CRM_RESOURCE,
+    cluster_timeout_files,
+    pcs_timeout_files,
+)
 from labctl.nodes.engine.timeout_factor import (
     REFERENCE_BOOT_SECONDS,
     ClusterTimeouts,
@@ -124,3 +130,20 @@ def test_pcs_gets_longer_timeouts_from_agents_on_a_slow_node(tmp_path):
 
     assert call("--show-metadata") == (3, metadata.replace("90s", "900s").replace('"2"', '"20"'))
     assert call("--list") == (3, metadata)
+
+
+@pytest.mark.parametrize(
+    ("line", "wanted"),
+    [("# cmd-timeout-short 5;", "cmd-timeout-short 48;"), ("cmd-timeout-short 7;", "cmd-timeout-short 7;")],
+)
+def test_drbdadm_gets_a_longer_timeout_unless_the_user_has_set_one(tmp_path, line, wanted):
+    conf = tmp_path / "global_common.conf"
+    conf.write_text(f"global {{\n\t{line}\n}}\ncommon {{\n}}\n")
+    [unit] = [
+        file.content.decode() for file in cluster_timeout_files(9.6) if DRBD_CONF.encode() in file.content
+    ]
+    command = unit.partition("ExecStart=-")[2].replace(DRBD_CONF, str(conf))
+    for _boot in range(2):
+        run(shlex.split(command), timeout=60)
+    settings = [text.strip() for text in conf.read_text().splitlines() if "#" not in text]
+    assert settings == ["global {", wanted, "}", "common {", "}"]

@@ -16,7 +16,7 @@ from junitparser import JUnitXml
 from labctl.base.errors import FAILED, HOST_LACKS, INTERRUPTED, USAGE
 from labctl.base.wait import wait_until
 from tests.rig.classroom import free_port
-from tests.rig.docs import page, shows
+from tests.rig.docs import page
 from tests.rig.driver import ALL, FQDN, ROOT, TIMEOUT, refused
 from tests.rig.user import failed
 
@@ -161,7 +161,7 @@ def test_waiting_for_a_failover(user):
 def test_the_drill_of_the_readme(user):
     printed = user(page("../README.md").command("drill failover"))
     for name in ("../README.ko.md", "how-to/ci.md"):
-        assert shows(page(name).command("drill failover").output, printed)
+        page(name).command("drill failover").assert_shows(printed)
 
 
 def test_why(user):

@@ -7,7 +7,7 @@ import json
 import pytest
 
 from labctl.base import revision
-from tests.rig.docs import page, shows
+from tests.rig.docs import page
 from tests.rig.driver import ROOT
 from tests.rig.tiny_images import empty_state
 from tests.rig.user import failed
@@ -55,7 +55,7 @@ def test_pytest_plugin(user):
     [command] = page("tutorials/first-test.md").section("4. Make it fail").commands()
     user.write("test_failover.py", example.replace("lab.node(second)", "lab.node(first)"))
     printed = user(f"{command.removeprefix('sudo .venv/bin/')} --lab-family {user.family}", code=1)
-    assert shows(command.output, printed)
+    command.assert_shows(printed)
     assert [lab for lab in user.json("./lab ls")["labs"] if lab["lab"].startswith(user.lab.name)] == []
 
 

@@ -7,7 +7,6 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
-from labctl.base.password_forms import passwords_among
 from labctl.base.password_mask import PasswordMask
 from labctl.base.paths import for_lab
 from labctl.base.run import RunResult
@@ -59,8 +58,7 @@ def workload_requests(lab: LabSpec) -> list[WorkloadRequest]:
 
 def workload_mask(lab: LabSpec) -> PasswordMask:
     """Return a mask that knows the passwords in the commands, because their output may repeat one."""
-    commands = lab.workload.commands(OptionKind.CLIENT_COMMAND, OptionKind.SERVER_COMMAND)
-    return PasswordMask(passwords_among(commands.items()), [node.name for node in lab.nodes])
+    return PasswordMask(lab.workload.passwords(), [node.name for node in lab.nodes])
 
 
 def check_workload(lab: LabSpec, answers: WorkloadAnswers, *, has_faults: bool) -> list[CheckResult]:

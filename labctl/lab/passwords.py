@@ -7,7 +7,6 @@ import json
 
 from labctl.base.password_forms import passwords_among
 from labctl.base.paths import LabPaths
-from labctl.base.workload_options import OptionKind
 from labctl.lab.resolved import ResolvedLab
 from labctl.nodes.cluster.passwords import IMAGE_PASSWORD
 
@@ -26,8 +25,7 @@ def configured_passwords(record: ResolvedLab) -> set[str]:
     passwords = {*lab.credentials.model_dump().values(), lab.fencing.password}
     if chap := lab.storage.chap:
         passwords |= {chap.password, chap.mutual_password}
-    commands = lab.workload.commands(OptionKind.CLIENT_COMMAND, OptionKind.SERVER_COMMAND)
-    passwords |= passwords_among([*variables_of(record), *commands.items()])
+    passwords |= passwords_among(variables_of(record)) | lab.workload.passwords()
     return set(filter(None, passwords)) - {IMAGE_PASSWORD}  # the default is documented
 
 

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Annotated, Any, Final, cast
 
 from pydantic import AfterValidator, BaseModel, ConfigDict, Field, create_model
 
+from labctl.base.password_forms import passwords_among
 from labctl.base.text import Text
 from labctl.base.workload_options import WORKLOAD_OPTIONS, OptionKind, WorkloadOptions, is_url
 
@@ -45,6 +46,10 @@ class _WorkloadMethods(BaseModel):
             for name, text in self.values().items()
             if WORKLOAD_OPTIONS[name].kind in kinds and not (name == "probe" and is_url(text))
         }
+
+    def passwords(self) -> set[str]:
+        """Return the passwords in the shell commands."""
+        return passwords_among(self.commands(OptionKind.CLIENT_COMMAND, OptionKind.SERVER_COMMAND).items())
 
     def options(self) -> WorkloadOptions:
         """Return the keys as a drill's options. Unlike --probe, the file's probe is shell text."""

@@ -65,7 +65,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable
-from contextlib import AbstractContextManager, ExitStack, closing, nullcontext
+from contextlib import AbstractContextManager, closing, nullcontext
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -519,11 +519,12 @@ def _bench_provision(arguments: argparse.Namespace) -> dict[str, Any]:
     rounds: list[bench_provision.Figures] = []
     others: list[bench_provision.Figures] = []
     host = {**_host(), "family": family, "nodes": arguments.nodes, "loads": loads}
-    with ExitStack() as stack:
-        directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="labctl-bench-")))
+    with (
+        tempfile.TemporaryDirectory(prefix="labctl-bench-") as directory,
+        _other_version(arguments) as checkout,
+    ):
         other = None
-        if arguments.commit:
-            checkout = stack.enter_context(bench_subject.checked_out(arguments.commit))
+        if checkout:
             other = bench_subject.Subject(checkout.source, lab=this.lab)  # in this checkout's state directory
             other.prepare(family)
         for _ in range(arguments.rounds):
@@ -531,7 +532,7 @@ def _bench_provision(arguments: argparse.Namespace) -> dict[str, Any]:
             if other:
                 others.append(bench_provision.without_steps(other, options))
             figures = bench_provision.without_steps(this, options)
-            rounds.append(figures | bench_provision.with_steps(this, options, directory))
+            rounds.append(figures | bench_provision.with_steps(this, options, Path(directory)))
     print(bench_table.caption(host, len(rounds)), end="\n\n")
     print(bench_provision.tables(rounds, others, arguments.commit))
     return {"host": host, "rounds": rounds, "other": others}

@@ -1,6 +1,7 @@
 """What a student and their teacher see after the first pass: repeats, restarts, a visit, a night, an exam."""
 
 import json
+import re
 import time
 
 import pytest
@@ -111,7 +112,7 @@ def test_a_repeated_exercise_passes_again_and_stays_passed_for_the_teacher(ada, 
     ada.run("node1", "touch /root/done")
     check(ada)
     ada.see(grade="passed")
-    expect(see_attempts(ada, "passed", "passed").first).to_contain_text(" min")
+    expect(see_attempts(ada, "passed", "passed").first).to_contain_text(re.compile(r" · \d+ (s|min)"))
     ada.assert_accessible()
 
     ada.go("course")

@@ -30,6 +30,9 @@ PCSD_DELAY_SECONDS = 25  # at factor 1
 # By default, pcsd polls for finished tasks ten times a second (pcs/daemon/env.py), which takes a ninth of an
 # emulated CPU.
 PCSD_POLL_INTERVAL = "[Service]\nEnvironment=PCSD_CHECK_INTERVAL_MS=1000\n"
+# pcsd's web server sometimes hangs at "Gracefully stopping" (Puma 6; zammad/zammad#5438). With a slow node's
+# default, a reboot would then wait for up to half an hour.
+PCSD_RUBY_STOP_TIMEOUT = "[Service]\nTimeoutStopSec=20s\n"
 # pcs has no configuration file, so this edits its settings.py. --request-timeout is no alternative, because
 # only some commands accept it. The second name is crm_resource_binary before pcs 0.11.6.
 PCS_SECONDS = 60
@@ -198,6 +201,7 @@ def cluster_timeout_files(timeout_factor: float) -> list[File]:
     return [
         *pcsd_not_at_boot(),
         File(f"{UNITS}/pcsd.service.d/vm-pace.conf", PCSD_POLL_INTERVAL.encode()),
+        File(f"{UNITS}/pcsd-ruby.service.d/vm-pace.conf", PCSD_RUBY_STOP_TIMEOUT.encode()),
         File(f"{UNITS}/pacemaker.service.d/vm-pace.conf", pacemaker_drop_in.encode()),
         File(f"{UNITS}/systemd-udevd.service.d/vm-pace.conf", UDEV_FIRST.encode()),
         File(f"{UNITS}/{PCSD_TIMER}", PCSD_TIMER_UNIT.format(delay=pcsd_delay, wants=WANTS).encode()),

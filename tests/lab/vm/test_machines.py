@@ -115,3 +115,16 @@ def test_gfs2_survives_a_fencing_by_fence_scsi(vm):
     assert outputs(vm, *BOOT_ID) == boots, "a node was fenced through its BMC"
     history = vm.on("node1", "stonith_admin", "--history", "node2" + FQDN, "--output-as", "xml").stdout
     assert 'status="failed"' not in history
+
+
+def test_a_web_server_of_pcsd_that_does_not_end_is_killed_before_the_default_timeout(vm):
+    """Otherwise it delays a reboot. A process in its unit that ignores SIGTERM stands in for a hung Puma."""
+    script = """
+        systemctl start pcsd || exit
+        trap '' TERM
+        sleep infinity </dev/null >/dev/null 2>&1 &
+        echo $! >/sys/fs/cgroup/system.slice/pcsd-ruby.service/cgroup.procs &&
+        timeout 200 systemctl stop pcsd pcsd-ruby
+    """
+    vm.on("node1", "sh", "-c", script)
+    assert vm.on("node1", "pgrep", "-xf", "sleep infinity", check=False).rc == 1

@@ -13,7 +13,8 @@ TAG = node_tag("debian")
 
 
 def test_an_image_stays_while_another_is_derived_from_it_and_goes_with_its_steps(tmp_path, monkeypatch):
-    monkeypatch.setattr(custom, "PACKAGES", "FROM {base}\nWORKDIR /{packages}\nCOPY Containerfile .\n")
+    steps = "WORKDIR /curl\nCOPY Containerfile .\n"  # the tiny base image has no shell for a RUN
+    monkeypatch.setattr(custom, "_packages_containerfile", lambda parent, *_: f"FROM {parent}\n{steps}")
     file = tmp_path / "Containerfile"
     file.write_text(f"FROM {TAG}\nCOPY Containerfile /first\nCOPY Containerfile /second\n")
     wanted = CustomImageSpec(build=str(file), context=str(tmp_path), packages=("curl",))

@@ -49,6 +49,12 @@ class LoggedError(NamedTuple):
     words: str
     weight: int
     argv: tuple[str, ...]
+    is_from_agent: bool = False
+
+    @property
+    def rank(self) -> tuple[bool, int]:
+        """The server's errors outrank the agent's, which often say only that the server does not answer."""
+        return not self.is_from_agent, self.weight
 
 
 @dataclass(frozen=True)
@@ -130,19 +136,19 @@ def errors_in(
             if not (failure and remark.words in failure.outcome):  # the failed action says that itself
                 source = name if is_pacemaker(remark.program) else remark.program
                 argv = failure_causes.command_showing(remark, name, unit)
-                yield LoggedError(line.clock, source, remark.words, remark.weight, argv)
+                yield LoggedError(line.clock, source, remark.words, remark.weight, argv, is_from_agent=True)
 
 
 def most_telling(errors: Sequence[LoggedError]) -> list[LoggedError]:
     """Choose a few errors, each only once, in the order of their times.
 
-    Of equal weights, the first counts, because it is the most likely to have caused the others.
+    Of equal ranks, the first counts, because it is the most likely to have caused the others.
     """
     first_by_shape: dict[str, LoggedError] = {}
     for error in errors:
         if error.weight >= FAILURE:
             first_by_shape.setdefault(re.sub(r"\d+", "0", error.words), error)
-    best = sorted(first_by_shape.values(), key=lambda error: -error.weight)[:MAX_ERRORS]
+    best = sorted(first_by_shape.values(), key=lambda error: error.rank, reverse=True)[:MAX_ERRORS]
     return [error for error in sorted(first_by_shape.values(), key=lambda error: error.at) if error in best]
 
 

@@ -101,7 +101,7 @@ class ServiceLogs:
         """Quote those of a log's errors that are not part of the text `known`."""
         if not log.errors:
             return ClusterReport([_discarded(log)] if log.discarded_by else [])
-        best = max(log.errors, key=lambda error: error.weight)
+        best = max(log.errors, key=lambda error: error.rank)
         command = in_node(log.machine, *best.argv)
         if changed := self._changed_after(log):
             text = Text("{resource} has not been started on {node} since {path} was changed")

@@ -75,6 +75,18 @@ def test_the_journal_counts_for_the_resources_own_agent_and_server():
     ]
 
 
+def test_the_failed_requests_of_a_waiting_agent_do_not_displace_the_servers_errors():
+    remarks = ("psql: error: No such file or directory", "Connection error", "cannot ask the server")
+    journal = [f"{NOON + 3}.0 node1 pgsql(db)[7]: ERROR: {remark}" for remark in remarks]
+    errors = quoted_from(POSTGRESQL, journal)
+    assert [error.words for error in errors] == [
+        'LOG:  invalid authentication method "md6"',
+        "FATAL:  could not load pg_hba.conf",
+        remarks[0],
+    ]
+    assert max(errors, key=lambda error: error.rank).source == "/var/log/x"
+
+
 def test_of_many_errors_a_few_are_quoted():
     log = "".join(
         f"2027-01-15 12:00:01 UTC [6] ERROR:  table {'x' * size} is wrong\n" for size in range(1, 50)

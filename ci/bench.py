@@ -7,6 +7,7 @@
     ci/bench.py gfs2 [--commit COMMIT] [--rounds N] [--json FILE]
     ci/bench.py scale [--rounds N] [--parts PART,…] [--json FILE]
     ci/bench.py commands [--parts PART,…] [--json FILE]
+    ci/bench.py workload [--parts PART,…] [--json FILE]
     ci/bench.py audit [--commit COMMIT] [--rounds N] [--parts PART,…] [--json FILE]
     ci/bench.py start [--rounds N] [--json FILE]
     ci/bench.py snapshot [--rounds N] [--nodes N] [--json FILE]
@@ -32,6 +33,7 @@ first     the first `up` in an empty state directory, with the host's base image
 gfs2      day3/gfs2 from the accepted offer to a passed `check`; `pcs status` in a VM against a container
 scale     `status` with 4 and 16 nodes, and with 30 and 300 resources
 commands  the CPU time of each command by CLI, API and page, also with 40 resources and 10 snapshots
+workload  the same for the commands that use a service, on examples/etcd with 1,000 and 10,000 stored numbers
 audit     the audit
 start     labctl's own start: `--version`, `ls` and its imports
 snapshot  `snapshot create` and `restore` with 100 MB changed
@@ -64,7 +66,7 @@ import signal
 import sys
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import AbstractContextManager, closing, nullcontext
 from functools import partial
 from pathlib import Path
@@ -74,6 +76,7 @@ import labctl
 from ci.benchmarks import (
     bench_audit,
     bench_class,
+    bench_command_list,
     bench_commands,
     bench_compare,
     bench_copy,
@@ -95,6 +98,7 @@ from ci.benchmarks import (
     bench_snapshot,
     bench_subject,
     bench_table,
+    bench_workload,
 )
 from labctl.base.errors import BUG, FAILED, LabError
 from labctl.base.paths import image_store
@@ -112,6 +116,7 @@ BENCHES = (
     "gfs2",
     "scale",
     "commands",
+    "workload",
     "audit",
     "start",
     "snapshot",
@@ -134,6 +139,7 @@ PARTS = {
     "first": bench_first.PARTS,
     "scale": tuple(bench_scale.SIZES),
     "commands": bench_commands.PARTS,
+    "workload": bench_commands.PARTS,
     "audit": tuple(bench_audit.SIZES),
     "proofs": bench_proofs.PARTS,
 }
@@ -153,6 +159,7 @@ def main() -> int:
             "gfs2": _bench_gfs2,
             "scale": _bench_scale,
             "commands": _bench_commands,
+            "workload": _bench_workload,
             "audit": _bench_audit,
             "start": _bench_start,
             "snapshot": _bench_snapshot,
@@ -399,11 +406,23 @@ def _bench_scale(arguments: argparse.Namespace) -> dict[str, Any]:
 
 def _bench_commands(arguments: argparse.Namespace) -> dict[str, Any]:
     this = bench_subject.Subject(lab=UP)
+    measured = bench_commands.measure(this, _prepared(this, arguments.family), arguments.parts)
+    return _report_cpu_seconds(bench_commands.SIZES["default"], measured)
+
+
+def _bench_workload(arguments: argparse.Namespace) -> dict[str, Any]:
+    measured = bench_workload.measure(bench_subject.Subject(lab=bench_workload.LAB), arguments.parts)
+    return _report_cpu_seconds(bench_command_list.WITH_WORKLOAD, measured)
+
+
+def _report_cpu_seconds(
+    commands: Sequence[bench_command_list.Command], measured: Iterable[tuple[str, bench_commands.Seconds]]
+) -> dict[str, Any]:
     columns = {}
-    for title, seconds in bench_commands.measure(this, _prepared(this, arguments.family), arguments.parts):
+    for title, seconds in measured:
         columns[title] = seconds
         _note(f"{title}: {seconds}")
-    print(bench_commands.table(columns))
+    print(bench_commands.table(commands, columns))
     return {"host": _host(), "columns": columns}
 
 

@@ -128,6 +128,7 @@ AT_DEFAULT_SIZE = (
     Command("image save node.tar.zst --family {family}"),
     Command("image load node.tar.zst"),
     _drill("split-brain"),
+    _drill("all"),
     Command("drill cts --faults 1 --seed 1"),
     Command("drill random --minutes 0.2 --seed 1"),
     Command(f"agent test {AGENT} --as primitive"),
@@ -154,4 +155,13 @@ AT_DEFAULT_SIZE = (
     Command("class handout --family {family} --output handout.html"),
     Command("class down --yes"),
     Command("down", lambda lab: lab.down()),
+)
+
+# These use the service of x-lab.workload, and can be repeated in one lab.
+WITH_WORKLOAD = (
+    Command("status", lambda lab: lab.status()),
+    Command("validate", lambda lab: lab.validate(), action={"action": "validate"}),
+    Command("wait workload", lambda lab: lab.wait_for_workload()),
+    Command("drill fault kill-daemon", lambda lab: lab.drill("fault", kind="kill-daemon")),
+    _drill("failover"),
 )

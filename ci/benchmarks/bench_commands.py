@@ -39,17 +39,23 @@ Interface = Callable[[Lab, Sequence[Command], Meter], Figures]
 
 def measure(subject: Subject, family: str, parts: Sequence[str]) -> Iterator[tuple[str, Seconds]]:
     """Yield each column, such as "CLI, large", with its figures."""
-    os.environ["LABCTL_NO_SERVER"] = "1"  # its workers would be neither children nor in the lab
-    os.environ["LABCTL_LAB"], os.environ["LABCTL_CLASS"] = subject.lab, CLASS
-    interfaces: dict[str, Interface] = {"CLI": partial(_cli, subject, family), "API": _api, "page": _page}
     for size, interface in product(SIZES, parts):
         with subject.own_lab():
             subject.on_lab("up", "--family", family)
-            lab = Lab.open(subject.lab)
             if size == "large":
-                _enlarge(lab)
-            with _meter(lab) as cpu, _own_directory(subject, family):
-                yield f"{interface}, {size}", dict(interfaces[interface](lab, SIZES[size], cpu))
+                _enlarge(Lab.open(subject.lab))
+            with _own_directory(subject, family):
+                yield f"{interface}, {size}", cpu_seconds(subject, family, interface, SIZES[size])
+
+
+def cpu_seconds(subject: Subject, family: str, interface: str, commands: Sequence[Command]) -> Seconds:
+    """Run those of the commands that the interface has, in the subject's lab."""
+    os.environ["LABCTL_NO_SERVER"] = "1"  # its workers would be neither children nor in the lab
+    os.environ["LABCTL_LAB"], os.environ["LABCTL_CLASS"] = subject.lab, CLASS
+    interfaces: dict[str, Interface] = {"CLI": partial(_cli, subject, family), "API": _api, "page": _page}
+    lab = Lab.open(subject.lab)
+    with _meter(lab) as cpu:
+        return dict(interfaces[interface](lab, commands, cpu))
 
 
 @contextlib.contextmanager
@@ -63,7 +69,8 @@ def _own_directory(subject: Subject, family: str) -> Iterator[None]:
         try:
             yield
         finally:
-            subject.labctl("class", "down", "--yes", check=False)  # it exists only after an interruption
+            # The class exists only after an interruption.
+            subject.labctl("class", "down", "--class", CLASS, "--yes", check=False)
 
 
 @contextlib.contextmanager
@@ -136,9 +143,9 @@ def _page(lab: Lab, commands: Sequence[Command], cpu: Meter) -> Figures:
                 yield command.words, _spent(with_server, partial(events.run, **command.action))
 
 
-def table(columns: dict[str, Seconds]) -> str:
+def table(commands: Sequence[Command], columns: dict[str, Seconds]) -> str:
     rows = [
         [f"`{name}`", *(f"{seconds[name]:.2f}" if name in seconds else "" for seconds in columns.values())]
-        for name in (command.words for command in SIZES["default"])
+        for name in (command.words for command in commands)
     ]
     return bench_table.table(["CPU seconds", *columns], rows)

@@ -1,6 +1,7 @@
-"""Each way to install labctl, with the versions that pip then takes, gives a lab that fences."""
+"""Each way to install labctl, with the versions that pip then takes, gives a working labctl."""
 
 import re
+import shutil
 
 import pytest
 
@@ -30,8 +31,6 @@ def test_the_installation_works(new_user, tmp_path, way):
         assert_complete(user)
         user("./lab up")
         assert failed(user.json("labctl validate")) == set()
-        user("labctl drill failover --html drill.html")
-        assert 'data-verdict="good"' in (user.home / "drill.html").read_text()
 
         started = user.lab.started("node3")
         user(f"labctl exec node1 pcs stonith fence node3{FQDN}")
@@ -39,6 +38,12 @@ def test_the_installation_works(new_user, tmp_path, way):
 
         user("labctl exercise day3")
         assert user.json("labctl check --quick", code=1).keys().isdisjoint(["not_judged"])
+        user("labctl down")
+
+        shutil.copytree(ROOT / "examples" / "postgresql", user.home / "postgresql")
+        user("labctl up --file postgresql/lab.yaml")
+        assert user.json("labctl drill failover --html drill.html")["writes_checked"]
+        assert 'data-verdict="good"' in (user.home / "drill.html").read_text()
         user("labctl down")
 
         [example] = re.findall(r"```python\n(.*?)```", (ROOT / "README.md").read_text(), re.DOTALL)

@@ -112,8 +112,8 @@ def test_a_result_gives_its_reasons_and_lists_the_earlier_exams(staged, tab):
             outcome, review = exam.graded(paper, sitting, dict.fromkeys(task.points, "it is missing"))
             student.change(name, partial(StudentRecord.with_exams, sittings=[outcome], review=review))
     tab.go("exam")
-    expect(tab.see(earlier=1)).to_contain_text(f"{outcome.points} of {outcome.total}")
-    assert tab.find(earlier=2).count() == 0
     reason = tab.find(tab.see(repeat=task.repeat[0]), reason=task.id)
     expect(reason).to_contain_text(f"Task 1 lost {task.total} points")
+    expect(tab.see(earlier=1)).to_contain_text(f"{outcome.points} of {outcome.total}")
+    assert tab.find(earlier=2).count() == 0
     tab.assert_accessible(("light",))

@@ -50,6 +50,6 @@ def test_the_headline_quotes_the_service_and_the_form_starts_from_the_file(lab, 
         expect(command).to_contain_text("--max-outage 45")
         tab.press("drill")
         tab.agree("--max-outage 45")
-        expect(tab.see(view="drill")).to_contain_text("injecting fault", timeout=120_000)
+        tab.see(node="db1", state="off")
         tab.find(tab.see(running="drill"), do="cancel").click()
         tab.see(verdict="cancelled")

@@ -42,9 +42,22 @@ def read(bubble_root: Path, node: str) -> PowerRecord | None:
 
 def nodes_off(bubble_root: Path) -> list[str]:
     """Return the nodes whose machines do not run. Unlike the engine's answer, this starts no program."""
-    records = {path.stem: POWER_FILE.read(path) for path in sorted((bubble_root / DIRECTORY).glob("*.json"))}
     off = (Actual.STOPPED, Actual.MISSING)
-    return [node for node, record in records.items() if record and record.power.actual in off]
+    return [node for node, power in _states(bubble_root).items() if power.actual in off]
+
+
+def nodes_due_to_boot(bubble_root: Path) -> list[str]:
+    """Return the nodes that labd will boot without a further request, e.g. in the middle of a power cycle."""
+    return [
+        node
+        for node, power in _states(bubble_root).items()
+        if power.wanted is Wanted.ON and power.actual not in (Actual.RUNNING, Actual.MISSING)
+    ]
+
+
+def _states(bubble_root: Path) -> dict[str, NodePower]:
+    records = {path.stem: POWER_FILE.read(path) for path in sorted((bubble_root / DIRECTORY).glob("*.json"))}
+    return {node: record.power for node, record in records.items() if record}
 
 
 def write(bubble_root: Path, node: str, record: PowerRecord) -> None:

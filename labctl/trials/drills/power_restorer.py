@@ -7,6 +7,7 @@ import contextlib
 from labctl.base.deadline import Deadline
 from labctl.base.errors import LabError
 from labctl.base.paths import LabPaths
+from labctl.bubble import power_record, start
 from labctl.bubble.switch import switch
 from labctl.trials.drills.members import Members
 
@@ -38,9 +39,15 @@ class PowerRestorer:
         self._next_poll = Deadline.fixed(POLL_SECONDS)
         restart = Deadline(0 if self._at_once else OFF_SECONDS, self._members.engine)
         with contextlib.suppress(LabError):  # the verdict then reports the node as missing
-            self._restarts = {name: self._restarts.get(name, restart) for name in self._members.off()}
+            self._restarts = {name: self._restarts.get(name, restart) for name in self._left_off()}
             for name, deadline in self._restarts.items():
                 if deadline.expired:
                     switch(self._paths, "on", name)
                     if name not in self._switched_on:
                         self._switched_on.append(name)
+
+    def _left_off(self) -> list[str]:
+        """The nodes that are off, and would stay so. The records come first: a boot may end meanwhile."""
+        bubble = start.find(self._paths)
+        due = power_record.nodes_due_to_boot(bubble.root) if bubble else []
+        return [name for name in self._members.off() if name not in due]

@@ -13,6 +13,8 @@ from junitparser import JUnitXml
 
 from labctl.api.trials.drill_report import report
 from labctl.api.trials.drill_result import DrillResult
+from labctl.bubble import power_record
+from labctl.bubble.power_state import NodePower
 from labctl.client.history import ClientRequest, Gap, WriteCheck
 from labctl.diagnose.checks.report import write_junit
 from labctl.labfile.twin.report import TwinWarning
@@ -487,12 +489,23 @@ def test_the_write_check_is_skipped_without_a_disk() -> None:
     assert statuses["drill.writes"] == "skipped"
 
 
+@pytest.fixture
+def power_requests(monkeypatch, tmp_path):
+    """What a PowerRestorer asks of a lab whose bubble's root is tmp_path."""
+    requests = []
+    (tmp_path / "run").mkdir()
+    monkeypatch.setattr(power_restorer.start, "find", lambda paths: SimpleNamespace(root=tmp_path))
+    monkeypatch.setattr(power_restorer, "switch", lambda paths, action, node: requests.append((action, node)))
+    return requests
+
+
 @pytest.mark.parametrize(("timeout_factor", "expected"), [(1.0, ["node1"]), (10.0, [])])
-def test_only_a_node_that_stays_off_is_switched_on(timeout_factor, expected, monkeypatch, tmp_path) -> None:
+def test_only_a_node_that_stays_off_is_switched_on(
+    timeout_factor, expected, power_requests, monkeypatch, tmp_path
+) -> None:
     """node1 stays off; node2 is fenced again and again, and comes back by itself."""
-    now, on, helped = 0.0, [], []
+    now, helped = 0.0, []
     monkeypatch.setattr("time.monotonic", lambda: now)
-    monkeypatch.setattr(power_restorer, "switch", lambda paths, action, node: on.append((action, node)))
     engine = SimpleNamespace(timeout_factor=timeout_factor)
     members = SimpleNamespace(engine=engine, off=lambda: ["node1", "node2"] if now % 60 else ["node1"])
     look = power_restorer.PowerRestorer(members, tmp_path, helped)
@@ -500,7 +513,17 @@ def test_only_a_node_that_stays_off_is_switched_on(timeout_factor, expected, mon
         now = float(moment)
         look()
     assert helped == expected
-    assert {node for _, node in on} == set(expected)
+    assert {node for _, node in power_requests} == set(expected)
+
+
+def test_a_node_in_the_middle_of_a_power_cycle_is_not_switched_on(power_requests, tmp_path) -> None:
+    fenced = NodePower().switched_off(by_bmc=True).after_cut(is_confirmed=True, at=0)
+    power_record.write(tmp_path, "node1", power_record.PowerRecord(fenced))
+    power_record.write(tmp_path, "node2", power_record.PowerRecord(fenced.switched_on(by_bmc=True)))
+    members = SimpleNamespace(engine=SimpleNamespace(timeout_factor=1.0), off=lambda: ["node1", "node2"])
+    helped = []
+    power_restorer.PowerRestorer(members, tmp_path, helped, at_once=True)()
+    assert (helped, power_requests) == (["node1"], [("on", "node1")])
 
 
 # -- the choice of faults --------------------------------------------------------------

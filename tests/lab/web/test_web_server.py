@@ -20,11 +20,13 @@ from labctl.base.errors import BUSY
 from labctl.base.wait import wait_until
 from labctl.lab.channel import open_channel
 from labctl.lab.watch.feed import Feed
+from labctl.nodes.probe_client import WATCHER
 from tests.rig.driver import TIMEOUT, labctl, refused
 from tests.rig.web import healthy, serving
 
 pytestmark = [pytest.mark.usefixtures("image"), pytest.mark.lab(nodes=3), pytest.mark.minutes(4)]
 readonly = pytest.mark.lab(readonly=True)
+WATCHER_PROCESS = " ".join(WATCHER) + "$"  # its command line ends with its modules
 
 
 @pytest.fixture
@@ -82,13 +84,13 @@ def test_a_killed_server_leaves_nothing_and_its_successor_serves_the_same_page(l
     with serving(lab.name) as first, first.terminal("node1") as terminal:
         terminal.type("echo go$((1 + 1)); sleep 4321\r")
         terminal.expect("go2")
-        wait_until("the processes", lambda: processes(lab, "monitor strea[m]"), timeout=TIMEOUT)
+        wait_until("the processes", lambda: processes(lab, WATCHER_PROCESS), timeout=TIMEOUT)
         second_call = json.loads(labctl("web", "--lab", lab.name, "--json", "--no-open").stdout)
         assert second_call["url"] == first.url
         other_port = labctl("web", "--lab", lab.name, "--port", str(first.port + 1), check=False)
         refused(other_port, BUSY, error="web.already_running")
         first.process.kill()
-        left = "sleep 432[1]|monitor strea[m]|journalctl.*--follo[w]"
+        left = f"sleep 432[1]|{WATCHER_PROCESS}|journalctl.*--follo[w]"
         wait_until("the processes to end", lambda: not processes(lab, left), timeout=TIMEOUT)
     with serving(lab.name) as second:
         assert second.url == first.url

@@ -17,7 +17,7 @@ import psutil
 
 from ci.benchmarks import bench_scale, bench_table
 from ci.benchmarks.bench_command_list import AT_BOTH_SIZES, AT_DEFAULT_SIZE, EVIDENCE, Command
-from ci.benchmarks.bench_subject import Subject
+from ci.benchmarks.bench_subject import Subject, disable_command_server
 from labctl import Lab
 from labctl.api.evidence import save_evidence
 from labctl.host.cgroups import cgroup2_mounts
@@ -39,6 +39,7 @@ Interface = Callable[[Lab, Sequence[Command], Meter], Figures]
 
 def measure(subject: Subject, family: str, parts: Sequence[str]) -> Iterator[tuple[str, Seconds]]:
     """Yield each column, such as "CLI, large", with its figures."""
+    disable_command_server()
     for size, interface in product(SIZES, parts):
         with subject.own_lab():
             subject.on_lab("up", "--family", family)
@@ -50,7 +51,6 @@ def measure(subject: Subject, family: str, parts: Sequence[str]) -> Iterator[tup
 
 def cpu_seconds(subject: Subject, family: str, interface: str, commands: Sequence[Command]) -> Seconds:
     """Run those of the commands that the interface has, in the subject's lab."""
-    os.environ["LABCTL_NO_SERVER"] = "1"  # its workers would be neither children nor in the lab
     os.environ["LABCTL_LAB"], os.environ["LABCTL_CLASS"] = subject.lab, CLASS
     interfaces: dict[str, Interface] = {"CLI": partial(_cli, subject, family), "API": _api, "page": _page}
     lab = Lab.open(subject.lab)

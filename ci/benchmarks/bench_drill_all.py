@@ -20,8 +20,7 @@ GOALS = {"seconds": 360.0, "MiB of labctl and its helpers, at the peak": 200.0}
 
 def measure(subject: Subject) -> dict[str, float]:
     """Run the drill in a new lab. Raises CommandFailed, also if the drill fails."""
-    with subject.own_lab(), ThreadPool(1) as pool:
-        subject.on_lab("up", "--file", str(subject.source / "examples/etcd/lab.yaml"), "--no-snapshot")
+    with subject.etcd_lab(), ThreadPool(1) as pool:
         began, peak = time.monotonic(), 0.0
         drill = pool.submit(subject.on_lab, "drill all")
         while not wait([drill], SAMPLE_SECONDS).done:

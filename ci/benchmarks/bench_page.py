@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Generator, Sequence
 
 import psutil
 
 from ci.benchmarks import bench_scale, bench_table
-from ci.benchmarks.bench_subject import Subject
+from ci.benchmarks.bench_subject import Subject, disable_command_server
 from labctl import Lab
 from tests.rig.web import healthy, serving
 
@@ -23,7 +22,7 @@ Round = dict[str, float]  # CPU seconds
 
 def measure(subject: Subject, family: str, rounds: int) -> Generator[Round]:
     """Yield each round. Its two drills change their order in the next one."""
-    os.environ["LABCTL_NO_SERVER"] = "1"  # its workers would be neither children nor in the lab
+    disable_command_server()
     with subject.own_lab():
         subject.on_lab("up", "--nodes", str(NODES), "--family", family, "--no-snapshot")
         lab = Lab.open(subject.lab)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import os
 import resource
 import tempfile
 import time
@@ -31,6 +32,11 @@ Figures = dict[str, Any]
 def middle(runs: Sequence[Figures]) -> Figures:
     """The median of each figure."""
     return {key: median(run[key] for run in runs) for key in runs[0]}
+
+
+def disable_command_server() -> None:
+    """Call this before `up`. The server's workers would be neither our children nor in the lab."""
+    os.environ["LABCTL_NO_SERVER"] = "1"
 
 
 @dataclass(frozen=True)
@@ -69,6 +75,13 @@ class Subject(Checkout):
             yield
         finally:
             self.on_lab("down")
+
+    @contextlib.contextmanager
+    def etcd_lab(self) -> Iterator[None]:
+        """The lab runs examples/etcd during the block."""
+        with self.own_lab():
+            self.on_lab("up", "--file", str(self.source / "examples/etcd/lab.yaml"), "--no-snapshot")
+            yield
 
     def on_lab(self, command: str, *arguments: str) -> str:
         """Run a command on the lab, and return its output. Raises CommandFailed."""

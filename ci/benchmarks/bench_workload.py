@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from ci.benchmarks.bench_command_list import WITH_WORKLOAD
 from ci.benchmarks.bench_commands import Seconds, cpu_seconds
-from ci.benchmarks.bench_subject import Subject
+from ci.benchmarks.bench_subject import Subject, disable_command_server
 from labctl import Lab
 
 LAB, FAMILY = "bench-workload", "debian"
@@ -16,8 +16,8 @@ PUTS_PER_TRANSACTION = 100  # etcd's --max-txn-ops is 128
 
 def measure(subject: Subject, parts: Sequence[str]) -> Iterator[tuple[str, Seconds]]:
     """Yield each column, such as "CLI, 1,000", with its figures."""
-    with subject.own_lab():
-        subject.on_lab("up", "--file", str(subject.source / "examples/etcd/lab.yaml"), "--no-snapshot")
+    disable_command_server()
+    with subject.etcd_lab():
         for count in STORED_NUMBERS:
             _store_numbers(Lab.open(subject.lab), count)
             for interface in parts:

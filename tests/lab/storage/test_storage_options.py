@@ -132,6 +132,7 @@ def test_a_full_disk_under_the_target_is_an_error_and_not_the_end(
     swap = ["mkdir {0}/.all", "mount -t tmpfs -o size=24m small {0}/.all",
             "cp --sparse=always {0}/*.img {0}/.all/", "mount --move {0}/.all {0}"]  # fmt: skip
     lab.inside("sh", "-ec", "; ".join(swap).format(small))
+    lab("podman", "start", "target")  # `up` would first mount the host's directory again
     lab.up("--override", override(disks("sdb", "sdc")))
     fill = ["dd", "if=/dev/urandom", "of=/dev/sdb", "bs=1M", "count=64", "oflag=direct"]
     full = lab.on("node1", *fill, check=False)

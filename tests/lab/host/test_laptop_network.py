@@ -38,6 +38,7 @@ def await_address(laptop, node, address):
     wait_until(f"{address} on {node}", lambda: address in on(laptop, node, lookup), timeout=30, every=0.5)
 
 
+@pytest.mark.needs("pasta")
 @pytest.mark.parametrize("program", ["slirp4netns", "pasta"])
 def test_nodes_follow_the_host(laptop, program):
     if not shutil.which(program):

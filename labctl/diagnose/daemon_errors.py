@@ -19,6 +19,9 @@ SECONDS = 10.0
 MAX_LINES, MAX_ERRORS = 2000, 2
 RECENT_SECONDS, PAUSE_SECONDS = 60, 300
 EXIT = re.compile(r"\bexit(?:ed|ing) with status")
+# pacemaker_remote logs this for each local command that it cannot pass on to a cluster, also for labctl's own
+# (Pacemaker, the functions *_proxy_accept() in daemons/execd/remoted_proxy.c).
+REFUSED_COMMAND = re.compile(r"Error in connection setup .*: Remote I/O error")
 JOURNAL = (
     "journalctl", "--no-pager", "--quiet", "--boot", "--output=json", f"--lines={MAX_LINES}",
     "--output-fields=MESSAGE,MESSAGE_ID,PRIORITY,SYSLOG_IDENTIFIER,_TRANSPORT",
@@ -95,7 +98,7 @@ def _entries(output: str) -> Iterator[UnitMessage]:
             priority = int(fields.get("PRIORITY", LOG_ERR + 1))
         except (ValueError, KeyError, TypeError):
             continue
-        if not isinstance(message, str):
+        if not isinstance(message, str) or REFUSED_COMMAND.search(message):
             continue
         program = str(fields.get("SYSLOG_IDENTIFIER", ""))
         # What a daemon prints before it has set up its log has no priority of its own.

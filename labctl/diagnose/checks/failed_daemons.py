@@ -40,7 +40,8 @@ def suspected_daemons(result: CheckResult, clusters: Sequence[Roster]) -> Iterat
                 yield SuspectedDaemon(machine, name)
             elif aspect == "pacemaker" and result.id == "dc":
                 yield SuspectedDaemon(machine, "pacemaker")
-            elif aspect == "node" and result.id == "nodes.online":
+            elif aspect == "node" and result.id == "nodes.online" and problem.explained_by:
+                # No outage, and so no error, explains a remote node whose connection is disabled.
                 yield from _pacemaker_of_absent(name, clusters)
 
 

@@ -9,6 +9,7 @@ from dataclasses import replace
 import pytest
 
 from labctl.diagnose.checks.explain_node import of_node
+from labctl.diagnose.checks.failed_daemons import suspected_daemons
 from labctl.diagnose.checks.fencing import to_write
 from labctl.diagnose.checks.lab_checks import validate
 from labctl.diagnose.checks.roster import rosters
@@ -160,6 +161,17 @@ def test_a_member_that_became_a_remote_node():
     [root] = [result for result in wrong(outside(lost, daemon)) if not result.cause]
     assert root.fix.argv == ("pcs", "resource", "cleanup", "node4")
     assert status_document(LAB, ON, outside(lost, daemon))["state"] == "degraded"
+
+
+@pytest.mark.parametrize(
+    ("disabled", "action", "logs"), [(False, "cleanup", ["pacemaker_remote"]), (True, "enable", [])]
+)
+def test_a_remote_nodes_log_is_not_blamed_for_a_disabled_connection(disabled, action, logs):
+    lost = own_cluster(without_node4, with_remote(online=False), resource("node4", disabled=disabled))
+    table = outside(lost, Unit("pacemaker_remote", "active", "enabled"))
+    [root] = [result for result in wrong(table) if result.id == "nodes.online"]
+    assert root.hint.endswith(f"pcs resource {action} node4")
+    assert [daemon.unit for daemon in suspected_daemons(root, rosters(LAB, table))] == logs
 
 
 def device(name, *hosts):

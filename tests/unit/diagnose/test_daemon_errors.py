@@ -44,6 +44,11 @@ def quoted(*entries):
         ),
         pytest.param([STARTING, "bad password=hunter2"], "bad password=REMOVED", id="password"),
         pytest.param([STARTING, "bad \x07\x9b2J key"], r"bad \x07\x9b2J key", id="control-characters"),
+        pytest.param(
+            [STARTING, "Error in connection setup (/dev/shm/qb-16-52-15-Z6xI7i/qb): Remote I/O error (121)"],
+            None,
+            id="command-on-a-remote-node",
+        ),
         pytest.param([STARTING, None, [255]], None, id="no-text"),
     ],
 )

@@ -152,4 +152,5 @@ def _install_libraries(path: str) -> Path:
 
 def _unzip(path: Path) -> dict[str, str]:
     with zipfile.ZipFile(path) as archive:
-        return {name: archive.read(name).decode() for name in archive.namelist()}
+        # The scheduler's inputs are compressed.
+        return {name: archive.read(name).decode(errors="replace") for name in archive.namelist()}

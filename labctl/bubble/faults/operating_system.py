@@ -28,6 +28,22 @@ for step in 1073741824 16777216 262144 4096; do
 done
 sync --file-system "$1"
 """
+# When journald archives its file, it cuts off the unused part (systemd 252, managed_journal_file_truncate()).
+# rsyslog's errors about the full disk cause that within a minute. This takes those blocks too, and ends with
+# the file that fills the disk. With --keep-size, fallocate does not create that file again.
+TAKE_JOURNALS_BLOCKS = """\
+exec <"/var/log/journal/$(cat /etc/machine-id)/system.journal" || exit
+blocks() { stat --dereference --format=%b /dev/stdin; }
+before=$(blocks)
+while [ -e "$1" ] && [ "$(blocks)" -ge "$before" ]; do sleep 0.5; done
+sync --file-system "$1" &&
+    fallocate --keep-size -o "$(stat --format=%s "$1")" -l $(((before - $(blocks)) * 512)) "$1"
+"""
+# `why` would quote this unit's messages and its failure as if they were the node's.
+IN_BACKGROUND = (
+    "systemd-run", "--quiet", "--description=labctl full-disk", "--property=StandardError=null",
+    "--property=SuccessExitStatus=1 2",
+)  # fmt: skip
 FREE = 'rm -f "$0" && sync --file-system /var'
 
 
@@ -62,7 +78,9 @@ class FullDisk(LocalDiskFault):
 
     def inject(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         for name in fault.plan["machines"]:
-            lab.engine.node(name).run(["sh", "-s", "--", FILE], stdin=FILL, timeout=SECONDS)
+            node = lab.engine.node(name)
+            node.run(["sh", "-s", "--", FILE], stdin=FILL, timeout=SECONDS)
+            node.run([*IN_BACKGROUND, "sh", "-c", TAKE_JOURNALS_BLOCKS, "sh", FILE], timeout=SECONDS)
 
     def heal(self, fault: ActiveFault, lab: DaemonAccess) -> None:
         """Delete the file that fills each node's disk. Raises ActionFailed for a stopped node."""

@@ -116,6 +116,21 @@ def test_a_full_disk_survives_a_reboot_and_a_deletion_makes_room(lab):
     restart(lab)  # after a boot with a full disk, journald keeps its journal in /run
 
 
+def test_a_full_disk_stays_full_when_journald_archives_its_file(lab):
+    def room():
+        return int(shell(lab, "stat --file-system --format=%a /var").stdout)
+
+    archived = "find /var/log/journal -name 'system@*.journal' -newer /root/before -size -2048k"
+    shell(lab, "journalctl --rotate; sleep 1; touch /root/before")
+    inject(lab, "full-disk", "node1")
+    shell(lab, "journalctl --rotate")
+    wait_until("journald to shorten its file", lambda: shell(lab, archived).stdout, timeout=TIMEOUT)
+    wait_until("the disk to be full again", lambda: room() == 0, timeout=TIMEOUT)
+    fault(lab, "heal")
+    assert room() > 0
+    restart(lab)  # journald has found no room for a new file
+
+
 def report_disk_error(lab):
     device = shell(lab, "mountpoint --fs-devno /var/log/journal").stdout.strip()
     loop = Path("/sys/dev/block", device).resolve().name

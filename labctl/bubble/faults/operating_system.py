@@ -29,8 +29,8 @@ done
 sync --file-system "$1"
 """
 # When journald archives its file, it cuts off the unused part (systemd 252, managed_journal_file_truncate()).
-# rsyslog's errors about the full disk cause that within a minute. This takes those blocks too, and ends with
-# the file that fills the disk. With --keep-size, fallocate does not create that file again.
+# rsyslog's errors about the full disk can cause that within a minute. This script takes the freed blocks.
+# It ends if the file "$1" is deleted, and with --keep-size, fallocate does not create that file again.
 TAKE_JOURNALS_BLOCKS = """\
 exec <"/var/log/journal/$(cat /etc/machine-id)/system.journal" || exit
 blocks() { stat --dereference --format=%b /dev/stdin; }

@@ -38,6 +38,8 @@ def pytest_addoption(parser):
 @pytest.hookimpl(tryfirst=True)
 def pytest_cmdline_main(config):
     option = config.option
+    if option.help:
+        return
     has_paths = config.args_source is pytest.Config.ArgsSource.ARGS
     is_quick = not (has_paths or option.release or option.all or option.keyword or option.markexpr)
     release = None
@@ -57,7 +59,7 @@ def pytest_cmdline_main(config):
         option.numprocesses = process_count(is_quick=is_quick)
     if option.numprocesses:
         option.dist, option.loadscopereorder = "loadfile", False
-    if release or not (option.collectonly or option.help):
+    if release or not option.collectonly:
         record = Record(state_root() / "tests" / "all.jsonl")
         recorder = Recorder(record, resume=option.resume, release=release)
         config.pluginmanager.register(recorder, "recorder")

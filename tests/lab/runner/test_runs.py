@@ -253,6 +253,12 @@ def test_results_of_a_changed_clone_and_of_tests_that_did_not_run_do_not_count(r
         assert repo.ran == ["test_change", *EVERY_TEST]
 
 
+def test_the_help_of_a_release_runs_nothing(repo):
+    result = repo.pytest("--release", "--help")
+    assert (result.rc, repo.ran) == (0, [])
+    assert "--last-feature" in result.stdout
+
+
 @pytest.mark.parametrize("argument", ["-kfirst", "--ignore=tests/lab", "--setup-only"])
 def test_a_release_refuses_to_run_less(repo, argument):
     assert repo.pytest("--release", argument).rc == pytest.ExitCode.USAGE_ERROR

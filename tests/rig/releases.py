@@ -1,4 +1,4 @@
-"""The released commits, and what the tests derive from them and from the version."""
+"""The released commits, and what the tests derive from them."""
 
 from __future__ import annotations
 
@@ -7,14 +7,11 @@ import zlib
 from dataclasses import dataclass
 from pathlib import Path
 
-import labctl
 from labctl.base.run import run
 
 ROOT = Path(__file__).parents[2]
 DIRTY = "-dirty"
 HASH_LENGTH = 10
-# Selects the sampled near misses and mutations and the exam's paper, so that each version tests others.
-SEED = int(os.environ.get("LABCTL_TEST_SEED") or zlib.crc32(labctl.__version__.encode()) % 10000)
 
 
 @dataclass(frozen=True)
@@ -55,6 +52,9 @@ RELEASES = (
 PREVIOUS = RELEASES[-1]
 # A patch release stores nothing new, so the long tests of upgrades begin with this one.
 *_, BEFORE_PREVIOUS_MINOR, PREVIOUS_MINOR = (old for old in RELEASES if old.version.endswith(".0"))
+# Selects the sampled near misses and mutations and the exam's paper, so that each release tests others.
+# It does not follow labctl's own version, because raising that would discard the release's passes.
+SEED = int(os.environ.get("LABCTL_TEST_SEED") or zlib.crc32(PREVIOUS.version.encode()) % 10000)
 
 
 def _git(*words):

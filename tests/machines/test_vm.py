@@ -37,6 +37,7 @@ from tests.rig.machines import (
     SHARE,
     UP_SECONDS,
     WITHOUT_ACCEPTANCE,
+    assert_hung_process_is_killed,
     assert_valid,
     assert_whole,
     disk,
@@ -132,15 +133,7 @@ def test_a_machines_journal_does_not_hold_what_labctl_asks(vm: Driver) -> None:
 
 
 def test_a_guest_agent_that_does_not_end_is_killed_before_the_default_timeout(vm: Driver) -> None:
-    """Otherwise it delays a reboot. A process in its unit that ignores SIGTERM stands in for its deadlock."""
-    script = """
-        trap '' TERM
-        sleep infinity </dev/null >/dev/null 2>&1 &
-        echo $! >/sys/fs/cgroup/system.slice/qemu-guest-agent.service/cgroup.procs &&
-        timeout 200 systemctl restart qemu-guest-agent
-    """
-    vm.on("node1", "sh", "-c", script)
-    assert vm.on("node1", "pgrep", "-xf", "sleep infinity", check=False).rc == 1
+    assert_hung_process_is_killed(vm, "qemu-guest-agent", by="systemctl restart qemu-guest-agent")
     await_guest_agent(vm, "node1")
 
 

@@ -53,6 +53,21 @@ def assert_whole(vm: Driver) -> None:
     assert [session["logged_in"] for session in status["storage"]["sessions"]] == [True] * len(nodes)
 
 
+def assert_hung_process_is_killed(vm: Driver, unit: str, *, by: str) -> None:
+    """The command ends a process in node1's unit that ignores SIGTERM, before systemd's default timeout.
+
+    Otherwise such a process delays a reboot.
+    """
+    script = f"""
+        trap '' TERM
+        sleep infinity </dev/null >/dev/null 2>&1 &
+        echo $! >/sys/fs/cgroup/system.slice/{unit}.service/cgroup.procs &&
+        timeout 200 {by}
+    """
+    vm.on("node1", "sh", "-c", script)
+    assert vm.on("node1", "pgrep", "-xf", "sleep infinity", check=False).rc == 1
+
+
 def assert_valid(vm: Driver) -> None:
     """No check of `validate` fails, and it has examined the network, the cluster, the BMCs and the disks."""
     checks = vm.json("validate", check=False)["checks"]

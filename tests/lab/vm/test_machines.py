@@ -8,9 +8,11 @@ from labctl.nodes.engine.libvirt import LibvirtEngine
 from tests.rig.driver import FQDN, Driver
 from tests.rig.engine_contract import check_large_io
 from tests.rig.machines import (
+    BOOT_ID,
     MACHINES,
     SHARE,
     UP_SECONDS,
+    assert_hung_process_is_killed,
     disk,
     mount_gfs2,
     outputs,
@@ -22,7 +24,6 @@ from tests.rig.small_course import BLOCK, IS_BLOCKED, UNBLOCK
 pytestmark = [pytest.mark.needs("vm"), pytest.mark.alone, pytest.mark.minutes(20), pytest.mark.timeout(3600)]
 
 NODES = ["node1", "node2"]
-BOOT_ID = ("cat", "/proc/sys/kernel/random/boot_id")
 # The level comes with the device, or the BMCs would answer the unfencing and no key would be registered.
 FENCE_SCSI = """
 <configuration>
@@ -118,13 +119,5 @@ def test_gfs2_survives_a_fencing_by_fence_scsi(vm):
 
 
 def test_a_web_server_of_pcsd_that_does_not_end_is_killed_before_the_default_timeout(vm):
-    """Otherwise it delays a reboot. A process in its unit that ignores SIGTERM stands in for a hung Puma."""
-    script = """
-        systemctl start pcsd || exit
-        trap '' TERM
-        sleep infinity </dev/null >/dev/null 2>&1 &
-        echo $! >/sys/fs/cgroup/system.slice/pcsd-ruby.service/cgroup.procs &&
-        timeout 200 systemctl stop pcsd pcsd-ruby
-    """
-    vm.on("node1", "sh", "-c", script)
-    assert vm.on("node1", "pgrep", "-xf", "sleep infinity", check=False).rc == 1
+    vm.on("node1", "systemctl", "start", "pcsd")
+    assert_hung_process_is_killed(vm, "pcsd-ruby", by="systemctl stop pcsd pcsd-ruby")

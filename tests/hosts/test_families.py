@@ -21,9 +21,9 @@ MAIN_PROMISES = (
     "tests/quick",
     "tests/lab/course/test_exercise_test_report.py",
     "tests/lab/drills/test_drills.py::test_a_failover_drill_loses_no_write",
-    "tests/lab/faults/test_fenced_writer.py",
+    "tests/lab/storage/test_storage.py::test_a_frozen_writer_that_is_fenced_never_writes_again",
     "tests/lab/up/test_two_labs.py",
-    "tests/lab/why/test_five_resources.py",
+    "tests/lab/why/test_why.py::TestAResourceThatCannotStart",
 )
 pytestmark = pytest.mark.timeout(2 * SECONDS)
 

@@ -3,18 +3,24 @@
 from __future__ import annotations
 
 import json
+import socket
 import sys
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
 
+from labctl import Lab
+from labctl.api.terminal import transport_of
 from labctl.base.errors import FAILED, USAGE
 from labctl.base.run import run, spawn
 from labctl.base.wait import wait_until
 from labctl.bubble import start as bubble
+from labctl.lab.channel import open_channel
 from labctl.nodes.engine.base import State
 from tests.rig.driver import ALL, LABCTL, ROOT, TIMEOUT, Driver, refused
+from tests.rig.engine_contract import TROUBLE, checksum, large_text
 
 pytestmark = pytest.mark.minutes(2)
 
@@ -31,6 +37,52 @@ def test_exec_hands_words_streams_and_the_exit_code_on(calm: Driver) -> None:
     assert (done.rc, done.stdout) == (7, "given\nnode2.example.com\na  b|--help||")
     assert "trouble" in done.stderr
     assert calm("exec", "node2", "--", "no-such-program", check=False).rc == 127
+
+
+@pytest.fixture(scope="module")
+def text():
+    """Without carriage returns, which the host's text streams translate."""
+    return large_text().replace("\r", "r")
+
+
+def test_large_text_through_the_python_api(calm, text):
+    assert checksum(Lab(calm.name).node("node1").run("cat", stdin=text).stdout) == checksum(text)
+
+
+def test_the_python_api_with_a_command_that_does_not_read_its_input(calm, text):
+    result = Lab(calm.name).node("node1").run(*TROUBLE, stdin=text, check=False)
+    assert (result.rc, result.stdout, result.stderr) == (3, "out\n", "err\n")
+
+
+@pytest.mark.parametrize("verb", ["exec", "ssh"])
+def test_large_text_through_the_command_line(calm, text, verb):
+    argv = [*LABCTL, verb, "--lab", calm.name, "node1", "--", "cat"]
+    assert checksum(run(argv, stdin=text, timeout=TIMEOUT, cwd=ROOT).stdout) == checksum(text)
+
+
+def test_exec_of_a_command_that_does_not_read_its_input(calm, text):
+    argv = [*LABCTL, "exec", "--lab", calm.name, "node1", "--", *TROUBLE]
+    result = run(argv, stdin=text, timeout=TIMEOUT, cwd=ROOT, check=False)
+    assert (result.rc, result.stdout, result.stderr) == (3, "out\n", "err\n")
+
+
+def test_large_text_through_a_channel(calm, text):
+    lab = Lab(calm.name)
+    channel = open_channel(transport_of(lab), lab.description().node("node1"), ["cat"])
+    try:
+        with socket.fromfd(channel.fileno(), socket.AF_UNIX, socket.SOCK_STREAM) as connection:
+            connection.settimeout(TIMEOUT)
+
+            def send():
+                connection.sendall(text.encode())
+                connection.shutdown(socket.SHUT_WR)
+
+            with ThreadPoolExecutor(1) as pool, connection.makefile("rb") as reader:
+                pool.submit(send)
+                output = reader.read()
+    finally:
+        code = channel.close()
+    assert (code, checksum(output)) == (0, checksum(text))
 
 
 def test_ssh_with_the_password_between_nodes(calm: Driver) -> None:

@@ -120,7 +120,8 @@ class TestAResourceThatCannotStart:
     """These tests come last, because their resources stay."""
 
     @pytest.fixture(scope="class")
-    def lab(self, calm):
+    @classmethod
+    def lab(cls, calm):
         calm.on("node1", "sh", "-ec", SHOP)
         Lab(calm.name).wait_for_resource("addr")
         Lab(calm.name).wait_for_idle()

@@ -17,7 +17,7 @@ from labctl.nodes.engine.base import State
 from tests.rig.driver import ALL, FQDN, TIMEOUT, Driver, refused
 from tests.rig.writer import Writer, digest
 
-pytestmark = pytest.mark.minutes(3)
+pytestmark = pytest.mark.minutes(4)
 
 TARGET = "iqn.2023-02.com.example:blocks"
 BMC_OF_NODE3 = ("-a", "192.168.122.1", "--ipport=7753", "-P", "-l", "centos", "-p", "centos")

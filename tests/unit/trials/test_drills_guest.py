@@ -136,6 +136,8 @@ def test_a_witness_finds_a_resource_by_its_process(tmp_path) -> None:
     assert activity.running(evidence) == ["home"]
     daemon = spawn(["sleep", "60"], log_file=tmp_path / "log", env={"OCF_RESOURCE_INSTANCE": tmp_path.name})
     try:
+        # The file is empty until the kernel has finished the exec, which spawn() does not wait for.
+        wait_until("its environment", Path(f"/proc/{daemon.pid}/environ").read_bytes, timeout=60)
         assert activity.running(evidence) == ["home", "web"]
     finally:
         daemon.kill()

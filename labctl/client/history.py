@@ -5,11 +5,12 @@ The check of the writes is the set test of Jepsen (jepsen-io/jepsen, doc/tutoria
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable, Iterable, Sequence, Set
 from dataclasses import dataclass
 from itertools import pairwise
 from typing import Generic, Literal, NamedTuple, TypeVar
+
+from pydantic_core import from_json
 
 OUTAGE_SECONDS = 1.0  # a shorter gap counts as a slow reply
 MAX_ERROR_CHARACTERS = 2000
@@ -62,7 +63,7 @@ class RequestLog:
 
     def add(self, line: str) -> None:
         try:
-            event, number, at, *news = json.loads(line)
+            event, number, at, *news = from_json(line)
         except (ValueError, TypeError):  # an error of the client, or of the connection to its node
             self.last_failure = f"{self.last_failure}\n{line}"[-MAX_ERROR_CHARACTERS:].lstrip()
             return

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
+from functools import cached_property
 
 from labctl.base.errors import LabError
 from labctl.client.history import ClientRequest, WriteCheck
@@ -64,7 +65,7 @@ class DrillOutcome:
             evidence={**self.evidence, **later.evidence},
         )
 
-    @property
+    @cached_property
     def acknowledged(self) -> int:
         return sum(request.acknowledged for request in self.history)
 

@@ -332,8 +332,8 @@ def test_a_machine_that_meets_a_full_disk_stands_still_until_there_is_room(vm: D
     vm.engine.power_off("node2")
     used = int(vm.inside("du", "-sk", folder).stdout.split()[0])
     vm.inside("sh", "-c", """
-        mount -t tmpfs -o mode=700,size=$2k tmpfs /mnt && cp -a --sparse=always "$1"/. /mnt &&
-        mount --move /mnt "$1"
+        small=$(mktemp -d -p /tmp) && mount -t tmpfs -o mode=700,size=$2k tmpfs "$small" &&
+        cp -a --sparse=always "$1"/. "$small" && mount --move "$small" "$1"
     """, "sh", folder, str(used + ROOM_KIB), timeout=120)  # fmt: skip
     vm.engine.start("node2")
     await_guest_agent(vm, "node2")
